@@ -218,14 +218,13 @@ public final class BulkShop extends AllDirectives {
 
   private void watchCopies() {
     var listener =
-        Behaviors.<ReceivingSnapshot>receiveMessage(
-            event -> {
-              if (event.group().equals(RaftStore.groupName(0))) {
-                system.log().info("This node {}.", event.description());
-                copiedPercent = event.percent();
-              }
-              return Behaviors.same();
-            });
+        Behaviors.<ReceivingSnapshot>receiveMessage(event -> {
+          if (event.group().equals(RaftStore.groupName(0))) {
+            system.log().info("This node {}.", event.description());
+            copiedPercent = event.percent();
+          }
+          return Behaviors.same();
+        });
     system
         .eventStream()
         .tell(

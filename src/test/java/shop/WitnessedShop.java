@@ -37,24 +37,21 @@ public final class WitnessedShop {
 
   private static void witnessCommits(ActorSystem<?> system, Path file, int node) {
     Source.tick(Duration.ZERO, Duration.ofMillis(100), LocalInstances.get(system))
-        .map(
-            instances ->
-                instances.reports().stream().mapToLong(LocalInstances.Report::committed).sum())
+        .map(instances ->
+            instances.reports().stream().mapToLong(LocalInstances.Report::committed).sum())
         .sliding(2, 1)
         .filter(committed -> committed.get(1) > committed.get(0))
         .runForeach(committed -> Files.writeString(file, node + "\n", CREATE, APPEND), system);
   }
 
   private static Behavior<String> witness(Path file, int node) {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startTimerWithFixedDelay(
-              node + " " + UUID.randomUUID() + "\n", Duration.ZERO, Duration.ofMillis(20));
-          return Behaviors.receiveMessage(
-              line -> {
-                Files.writeString(file, line, CREATE, APPEND);
-                return Behaviors.same();
-              });
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(
+          node + " " + UUID.randomUUID() + "\n", Duration.ZERO, Duration.ofMillis(20));
+      return Behaviors.receiveMessage(line -> {
+        Files.writeString(file, line, CREATE, APPEND);
+        return Behaviors.same();
+      });
+    });
   }
 }

@@ -137,16 +137,15 @@ class ArchitectureTest {
   static final ArchRule OPTIONAL_DEPENDENCIES_STAY_IN_THEIR_PACKAGES =
       CompositeArchRule.of(
           OPTIONAL_DEPENDENCIES.entrySet().stream()
-              .map(
-                  users ->
-                      noClasses()
-                          .that()
-                          .resideOutsideOfPackage("io.pekkoraft.tool..")
-                          .and()
-                          .resideOutsideOfPackages(users.getValue().toArray(String[]::new))
-                          .should()
-                          .dependOnClassesThat()
-                          .resideInAPackage(users.getKey()))
+              .map(users ->
+                  noClasses()
+                      .that()
+                      .resideOutsideOfPackage("io.pekkoraft.tool..")
+                      .and()
+                      .resideOutsideOfPackages(users.getValue().toArray(String[]::new))
+                      .should()
+                      .dependOnClassesThat()
+                      .resideInAPackage(users.getKey()))
               .toList());
 
   static final ArchRule THE_LOCKS_USE_ONLY_THE_PUBLIC_API =
@@ -193,22 +192,19 @@ class ArchitectureTest {
                       .forEach(parent -> check(type, type.getName(), parent, events));
                   type.getMembers().stream()
                       .filter(ArchitectureTest::isApi)
-                      .forEach(
-                          member ->
-                              signature(member)
-                                  .forEach(
-                                      part -> check(type, member.getFullName(), part, events)));
+                      .forEach(member ->
+                          signature(member)
+                              .forEach(part -> check(type, member.getFullName(), part, events)));
                 }
 
                 private void check(
                     JavaClass type, String where, JavaType part, ConditionEvents events) {
                   part.getAllInvolvedRawTypes().stream()
                       .filter(INTERNAL)
-                      .forEach(
-                          found ->
-                              events.add(
-                                  SimpleConditionEvent.violated(
-                                      type, where + " names " + found.getName())));
+                      .forEach(found ->
+                          events.add(
+                              SimpleConditionEvent.violated(
+                                  type, where + " names " + found.getName())));
                 }
               });
 
@@ -312,12 +308,11 @@ class ArchitectureTest {
             .flatMap(type -> type.getMembers().stream())
             .filter(ArchitectureTest::isApi)
             .filter(not(annotatedWith(ApiMayChange.class).or(annotatedWith(InternalApi.class))))
-            .filter(
-                member ->
-                    signature(member)
-                        .flatMap(part -> part.getAllInvolvedRawTypes().stream())
-                        .filter(resideInAPackage("io.pekkoraft.."))
-                        .anyMatch(ArchitectureTest::mayChange));
+            .filter(member ->
+                signature(member)
+                    .flatMap(part -> part.getAllInvolvedRawTypes().stream())
+                    .filter(resideInAPackage("io.pekkoraft.."))
+                    .anyMatch(ArchitectureTest::mayChange));
 
     assertThat(unmarked.map(JavaMember::getFullName)).isEmpty();
   }
@@ -730,10 +725,8 @@ class ArchitectureTest {
   Stream<DynamicTest> rules() {
     return Arrays.stream(ArchitectureTest.class.getDeclaredFields())
         .filter(field -> ArchRule.class.isAssignableFrom(field.getType()))
-        .map(
-            field ->
-                dynamicTest(
-                    field.getName(), () -> ((ArchRule) field.get(null)).check(MAIN_CLASSES)));
+        .map(field ->
+            dynamicTest(field.getName(), () -> ((ArchRule) field.get(null)).check(MAIN_CLASSES)));
   }
 
   @Test
@@ -814,12 +807,11 @@ class ArchitectureTest {
         .results()
         .map(block -> block.group(1))
         .filter(monitor -> !monitor.matches("(\\w+\\.)?this"))
-        .filter(
-            monitor ->
-                !Pattern.compile(
-                        "private [^;=(]*final [^;=(]* " + Pattern.quote(monitor) + " =\\s+new ")
-                    .matcher(source)
-                    .find());
+        .filter(monitor ->
+            !Pattern.compile(
+                    "private [^;=(]*final [^;=(]* " + Pattern.quote(monitor) + " =\\s+new ")
+                .matcher(source)
+                .find());
   }
 
   @Test

@@ -61,9 +61,8 @@ class GuestTest {
   private static List<String> changedBy(Path file, Config others) {
     var before = others.resolve();
     return parse(file).withFallback(others).resolve().withoutPath("pekko-raft").entrySet().stream()
-        .filter(
-            it ->
-                !before.hasPath(it.getKey()) || !before.getValue(it.getKey()).equals(it.getValue()))
+        .filter(it ->
+            !before.hasPath(it.getKey()) || !before.getValue(it.getKey()).equals(it.getValue()))
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -135,12 +134,10 @@ class GuestTest {
     }
     assertThat(keys).contains("pekko.actor.provider");
 
-    keys.removeIf(
-        key ->
-            named.stream()
-                .anyMatch(
-                    section ->
-                        Collections.indexOfSubList(ConfigUtil.splitPath(key), section) == 0));
+    keys.removeIf(key ->
+        named.stream()
+            .anyMatch(
+                section -> Collections.indexOfSubList(ConfigUtil.splitPath(key), section) == 0));
 
     assertThat(keys).as("the settings that %s lacks", PAGE).isEmpty();
   }

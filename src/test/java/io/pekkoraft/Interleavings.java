@@ -50,14 +50,13 @@ public final class Interleavings {
     var own = isSwapped ? second : first;
     var other = isSwapped ? first : second;
     var thread =
-        new Thread(
-            () -> {
-              try {
-                other.run();
-              } catch (RuntimeException | AssertionError e) {
-                failure = e;
-              }
-            });
+        new Thread(() -> {
+          try {
+            other.run();
+          } catch (RuntimeException | AssertionError e) {
+            failure = e;
+          }
+        });
     thread.start();
     own.run();
     try {

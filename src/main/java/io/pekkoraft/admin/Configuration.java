@@ -339,10 +339,9 @@ public record Configuration(
     peers.stream()
         .filter(hasStatus)
         .findFirst()
-        .ifPresent(
-            peer -> {
-              throw new ChangeRefused(reason, "Peer " + peer + " is " + status + ".");
-            });
+        .ifPresent(peer -> {
+          throw new ChangeRefused(reason, "Peer " + peer + " is " + status + ".");
+        });
   }
 
   private static SortedSet<PeerId> union(Set<PeerId> first, Set<PeerId> second) {

@@ -77,14 +77,13 @@ public record MembershipChange(
     var named = new TreeSet<PeerId>();
     Stream.of(addedVoters, removed, addedLearners)
         .flatMap(SortedSet::stream)
-        .forEach(
-            peer -> {
-              if (!named.add(peer)) {
-                throw new ChangeRefused(
-                    ChangeRefused.Reason.MALFORMED,
-                    "Peer " + peer + " is named more than once in " + this + ".");
-              }
-            });
+        .forEach(peer -> {
+          if (!named.add(peer)) {
+            throw new ChangeRefused(
+                ChangeRefused.Reason.MALFORMED,
+                "Peer " + peer + " is named more than once in " + this + ".");
+          }
+        });
     if (named.isEmpty()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.MALFORMED, "The change names no peer. Add or remove at least one.");

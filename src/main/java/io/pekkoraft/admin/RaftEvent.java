@@ -632,13 +632,12 @@ public sealed interface RaftEvent {
     @Override
     public String description() {
       return restartIn
-          .map(
-              wait ->
-                  String.format(
-                      Locale.ROOT,
-                      "failed and will be restarted in %d ms: %s",
-                      wait.toMillis(),
-                      reason))
+          .map(wait ->
+              String.format(
+                  Locale.ROOT,
+                  "failed and will be restarted in %d ms: %s",
+                  wait.toMillis(),
+                  reason))
           .orElse(
               "failed and will not be restarted, because it has detected a violation of Raft's"
                   + " safety rules. If a node was started from an old copy of its data directory,"

@@ -53,10 +53,8 @@ public final class Raft {
       String group, PeerId id, Set<PeerId> peers, Supplier<? extends StateMachine<?>> machine) {
     requireArguments(group, id, machine);
     var founders = Configuration.of(peers);
-    return Behaviors.setup(
-        context ->
-            PeerFactory.create(
-                group, id, founders, machine, PeerSettings.create(context.getSystem())));
+    return Behaviors.setup(context ->
+        PeerFactory.create(group, id, founders, machine, PeerSettings.create(context.getSystem())));
   }
 
   /**

@@ -233,12 +233,11 @@ public final class RaftAdmin {
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
     return ExplanationCollector.of(
             peers.system(), peers.group(), peers(), settings.client().timeout())
-        .thenApply(
-            all -> {
-              var byPeer = new TreeMap<PeerId, Explanation>();
-              all.forEach(explanation -> byPeer.put(explanation.peer(), explanation));
-              return byPeer;
-            });
+        .thenApply(all -> {
+          var byPeer = new TreeMap<PeerId, Explanation>();
+          all.forEach(explanation -> byPeer.put(explanation.peer(), explanation));
+          return byPeer;
+        });
   }
 
   // Snapshots and the log.
@@ -369,10 +368,8 @@ public final class RaftAdmin {
   public CompletionStage<Done> startPeer(PeerId peer) {
     requireOwn(peer);
     return askGuardian(replyTo -> new GroupGuardian.StartPeer(peer, replyTo))
-        .thenCompose(
-            spawned ->
-                new CatchUpWait(peers.system(), this::status, peer, settings.client())
-                    .whenCaughtUp());
+        .thenCompose(spawned ->
+            new CatchUpWait(peers.system(), this::status, peer, settings.client()).whenCaughtUp());
   }
 
   /**
@@ -427,10 +424,9 @@ public final class RaftAdmin {
       Function<ActorRef<Done>, GroupGuardian.Message> message) {
     var guardianRef = guardian.orElseThrow();
     return LocalAsk.ask(peers.system(), guardianRef, message, settings.client().timeout())
-        .exceptionally(
-            noReply -> {
-              throw LocalAsk.hasStopped(guardianRef) ? groupStopped() : guardianTimedOut();
-            });
+        .exceptionally(noReply -> {
+          throw LocalAsk.hasStopped(guardianRef) ? groupStopped() : guardianTimedOut();
+        });
   }
 
   private ChangeRefused groupStopped() {
@@ -467,10 +463,9 @@ public final class RaftAdmin {
   private CompletionStage<Done> stopAll(ActorRef<GroupGuardian.Message> guardianRef) {
     return prepareToStop(ownPeers)
         .thenCompose(ready -> askGuardian(GroupGuardian.Stop::new))
-        .exceptionallyCompose(
-            failure ->
-                LocalAsk.hasStopped(guardianRef)
-                    ? CompletableFuture.completedStage(Done.done())
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            LocalAsk.hasStopped(guardianRef)
+                ? CompletableFuture.completedStage(Done.done())
+                : CompletableFuture.failedStage(failure));
   }
 }

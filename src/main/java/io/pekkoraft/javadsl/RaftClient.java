@@ -124,17 +124,16 @@ public final class RaftClient {
   public static Behavior<RaftClientRequest> create(RaftGroup group) {
     Objects.requireNonNull(group, "group must not be null");
     var peers = group.admin().groupPeers();
-    return Behaviors.setup(
-        context ->
-            RaftClientActor.create(
-                new ClientSetup(
-                    peers.group(),
-                    peers::all,
-                    group.admin().settings(),
-                    peers.forActor(),
-                    PeerRegistry.get(peers.system())::nanoTime,
-                    new SplittableRandom(ThreadLocalRandom.current().nextLong())),
-                group.admin().startTimeLeft()));
+    return Behaviors.setup(context ->
+        RaftClientActor.create(
+            new ClientSetup(
+                peers.group(),
+                peers::all,
+                group.admin().settings(),
+                peers.forActor(),
+                PeerRegistry.get(peers.system())::nanoTime,
+                new SplittableRandom(ThreadLocalRandom.current().nextLong())),
+            group.admin().startTimeLeft()));
   }
 
   /**

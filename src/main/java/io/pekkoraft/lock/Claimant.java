@@ -161,11 +161,9 @@ final class Claimant {
    */
   static Behavior<Message> create(
       Environment environment, String id, Request request, LongConsumer waitsSince) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    new Claimant(context, timers, environment, id, request, waitsSince).start()));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(
+            timers -> new Claimant(context, timers, environment, id, request, waitsSince).start()));
   }
 
   private Behavior<Message> start() {
@@ -173,12 +171,11 @@ final class Claimant {
     var self = context.getSelf();
     request
         .result()
-        .whenComplete(
-            (lock, cancelled) -> {
-              if (cancelled != null) {
-                self.tell(Signal.RELEASE);
-              }
-            });
+        .whenComplete((lock, cancelled) -> {
+          if (cancelled != null) {
+            self.tell(Signal.RELEASE);
+          }
+        });
     request.timeout().ifPresent(timeout -> timers.startSingleTimer(Signal.DEADLINE, timeout));
     if (!request.mayWait()) {
       timers.startSingleTimer(Signal.NO_REPLY, environment.clientTimeout());

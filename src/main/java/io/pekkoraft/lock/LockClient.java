@@ -132,17 +132,15 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
       ActorRef<RaftClientRequest> client,
       Function<ActorRef<CommandSender.Message>, Claimant.Environment> environment,
       Runnable onStop) {
-    return Behaviors.setup(
-        context -> {
-          var sender =
-              context.spawn(
-                  CommandSender.create(client, group::nanoTime),
-                  "sender",
-                  DispatcherSelector.sameAsParent());
-          return Behaviors.withTimers(
-              timers ->
-                  new LockClient(context, timers, id, group, environment.apply(sender), onStop));
-        });
+    return Behaviors.setup(context -> {
+      var sender =
+          context.spawn(
+              CommandSender.create(client, group::nanoTime),
+              "sender",
+              DispatcherSelector.sameAsParent());
+      return Behaviors.withTimers(
+          timers -> new LockClient(context, timers, id, group, environment.apply(sender), onStop));
+    });
   }
 
   @Override

@@ -52,14 +52,13 @@ final class LockedJob<T> {
     // Withdraw the request for the lock if the caller cancels the result or lets it time out. Once
     // the request has completed, this cancellation has no effect.
     call.result.whenComplete((value, failure) -> acquired.cancel(false));
-    acquired.whenComplete(
-        (lock, failure) -> {
-          if (failure == null) {
-            executor.execute(() -> call.start(lock));
-          } else {
-            call.result.completeExceptionally(failure);
-          }
-        });
+    acquired.whenComplete((lock, failure) -> {
+      if (failure == null) {
+        executor.execute(() -> call.start(lock));
+      } else {
+        call.result.completeExceptionally(failure);
+      }
+    });
     return call.result;
   }
 
@@ -68,11 +67,10 @@ final class LockedJob<T> {
       lock.release(); // The caller gave up while the job was waiting for a thread.
     } else if (!lock.isHeld()) {
       lock.lost()
-          .thenAccept(
-              loss -> {
-                lock.release();
-                result.completeExceptionally(loss);
-              });
+          .thenAccept(loss -> {
+            lock.release();
+            result.completeExceptionally(loss);
+          });
     } else {
       callJob(lock).whenComplete((value, failure) -> finish(lock, value, failure));
     }
@@ -90,14 +88,13 @@ final class LockedJob<T> {
     var ended = mayStillRun(failure) ? lock.abandon() : lock.release();
     // Ignore a failed release, because it does not change the job's outcome and the lock expires
     // anyway.
-    ended.whenComplete(
-        (done, releaseFailure) -> {
-          if (failure == null) {
-            result.complete(value);
-          } else {
-            result.completeExceptionally(failure);
-          }
-        });
+    ended.whenComplete((done, releaseFailure) -> {
+      if (failure == null) {
+        result.complete(value);
+      } else {
+        result.completeExceptionally(failure);
+      }
+    });
   }
 
   private static boolean mayStillRun(@Nullable Throwable failure) {

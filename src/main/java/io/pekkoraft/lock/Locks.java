@@ -185,11 +185,10 @@ public final class Locks {
                   .copy()
                   .completeOnTimeout(Done.done(), limit, TimeUnit.MILLISECONDS);
             });
-    actorStopped.thenRun(
-        () -> {
-          leaveQueues.cancel();
-          close.cancel();
-        });
+    actorStopped.thenRun(() -> {
+      leaveQueues.cancel();
+      close.cancel();
+    });
   }
 
   /**
@@ -331,20 +330,18 @@ public final class Locks {
     var outcome = new CompletableFuture<Optional<HeldLock>>();
     var request = new Claimant.Request(requireName(name), timeToLive, mayWait, timeout, outcome);
     var result = new CompletableFuture<T>();
-    outcome.whenComplete(
-        (lock, failure) -> {
-          if (failure != null) {
-            result.completeExceptionally(failure);
-          } else if (!result.complete(toResult.apply(lock))) {
-            lock.ifPresent(HeldLock::release); // The caller has just given up, so release the lock.
-          }
-        });
-    result.whenComplete(
-        (lock, failure) -> {
-          if (!outcome.isDone()) {
-            outcome.cancel(false);
-          }
-        });
+    outcome.whenComplete((lock, failure) -> {
+      if (failure != null) {
+        result.completeExceptionally(failure);
+      } else if (!result.complete(toResult.apply(lock))) {
+        lock.ifPresent(HeldLock::release); // The caller has just given up, so release the lock.
+      }
+    });
+    result.whenComplete((lock, failure) -> {
+      if (!outcome.isDone()) {
+        outcome.cancel(false);
+      }
+    });
     open.add(request);
     actor.tell(new LockClient.Claim(request));
     return result;

@@ -147,12 +147,10 @@ public final class RaftLease extends Lease {
     return locks
         .withTimeToLive(settings.timeoutSettings().getHeartbeatTimeout())
         .tryAcquire(settings.leaseName())
-        .thenApply(
-            lock -> {
-              lock.ifPresent(
-                  held -> held.lost().thenAccept(why -> onLost.accept(Optional.of(why))));
-              return lock;
-            });
+        .thenApply(lock -> {
+          lock.ifPresent(held -> held.lost().thenAccept(why -> onLost.accept(Optional.of(why))));
+          return lock;
+        });
   }
 
   /**
@@ -164,11 +162,10 @@ public final class RaftLease extends Lease {
   @Override
   public synchronized CompletionStage<Boolean> release() {
     var released =
-        current.thenCompose(
-            lock ->
-                lock.filter(HeldLock::isHeld)
-                    .map(held -> held.release().thenApply(done -> true))
-                    .orElseGet(() -> CompletableFuture.completedFuture(true)));
+        current.thenCompose(lock ->
+            lock.filter(HeldLock::isHeld)
+                .map(held -> held.release().thenApply(done -> true))
+                .orElseGet(() -> CompletableFuture.completedFuture(true)));
     current = released.handle((done, failure) -> Optional.empty());
     return released;
   }

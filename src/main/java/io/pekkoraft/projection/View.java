@@ -181,13 +181,12 @@ public final class View<R> {
   }
 
   private ViewTable<R> unnamed() {
-    return unnamed.orElseThrow(
-        () ->
-            new IllegalStateException(
-                "View "
-                    + name
-                    + " has only named tables. Call this method on one of its ViewTables instead of"
-                    + " on the view."));
+    return unnamed.orElseThrow(() ->
+        new IllegalStateException(
+            "View "
+                + name
+                + " has only named tables. Call this method on one of its ViewTables instead of"
+                + " on the view."));
   }
 
   @Override

@@ -100,15 +100,14 @@ final class AppliedOracle {
   }
 
   private void appliedFirst(PeerId peer, LogIndex index, Term term, Command<?> command) {
-    lastApplied.forEach(
-        (other, last) ->
-            violations.require(
-                !last.isAfter(index),
-                "no entry is skipped: %s skipped %s, at which %s applies %s",
-                other,
-                index,
-                peer,
-                command));
+    lastApplied.forEach((other, last) ->
+        violations.require(
+            !last.isAfter(index),
+            "no entry is skipped: %s skipped %s, at which %s applies %s",
+            other,
+            index,
+            peer,
+            command));
     logs.entryAt(new LogPosition(term, index))
         .filter(entry -> entry.kind() == LogEntry.Kind.SESSION_COMMAND)
         .ifPresent(entry -> requireOneEffect(index, (SessionEntry.Command) SessionEntry.of(entry)));

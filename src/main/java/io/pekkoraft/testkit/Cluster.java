@@ -103,11 +103,10 @@ public final class Cluster {
             new History(),
             new ArrayList<>());
     this.clients = new Clients(shared);
-    oracles.onFirstApplied(
-        applied -> {
-          replayedLog.apply(applied, shared.history().position());
-          shared.monotonicReads().applied(applied);
-        });
+    oracles.onFirstApplied(applied -> {
+      replayedLog.apply(applied, shared.history().position());
+      shared.monotonicReads().applied(applied);
+    });
     ids.forEach(processes::start);
     if (awaitsGroupFormation) {
       await("the group is founded", () -> oracles.joinedPeers().containsAll(ids));
@@ -456,11 +455,10 @@ public final class Cluster {
   <A> Optional<Node> ask(
       PeerId id, Function<ActorRef<A>, RaftMessage> message, Consumer<A> onReply) {
     var node = processes.reachable(network.requirePeer(id));
-    node.ifPresent(
-        process -> {
-          var replyTo = StubActorRef.of(process, onReply);
-          world.runAs(process, () -> processes.reference(process).tell(message.apply(replyTo)));
-        });
+    node.ifPresent(process -> {
+      var replyTo = StubActorRef.of(process, onReply);
+      world.runAs(process, () -> processes.reference(process).tell(message.apply(replyTo)));
+    });
     return node;
   }
 

@@ -143,12 +143,11 @@ final class ConfigurationOracle {
         holders.stream().flatMap(holder -> disks.of(holder).configurationsFrom(position.index()));
     return Stream.concat(onDisk, usedAfter(position.index()))
         .distinct()
-        .anyMatch(
-            configuration -> {
-              var counting = countablePeers(configuration, holders.stream());
-              addPeersWithLostDisks(counting, configuration, lostDisk -> lostDisk.holds(position));
-              return isQuorum(configuration, counting);
-            });
+        .anyMatch(configuration -> {
+          var counting = countablePeers(configuration, holders.stream());
+          addPeersWithLostDisks(counting, configuration, lostDisk -> lostDisk.holds(position));
+          return isQuorum(configuration, counting);
+        });
   }
 
   /**
@@ -199,13 +198,10 @@ final class ConfigurationOracle {
   boolean canLoseDisk(PeerId victim) {
     var remaining = disks.peers().stream().filter(peer -> !peer.equals(victim)).toList();
     return inUse(remaining)
-            .allMatch(
-                configuration ->
-                    isQuorum(
-                            configuration,
-                            countablePeers(configuration, intact(remaining.stream())))
-                        && (!configuration.isVoter(victim)
-                            || configuration.incarnationOf(victim).isPresent()))
+            .allMatch(configuration ->
+                isQuorum(configuration, countablePeers(configuration, intact(remaining.stream())))
+                    && (!configuration.isVoter(victim)
+                        || configuration.incarnationOf(victim).isPresent()))
         && (!disks.isFounderThatHadData(victim)
             || remaining.stream().anyMatch(disks::isFounderThatHadData));
   }

@@ -500,11 +500,10 @@ public final class Disk {
   private static boolean isFormation(List<Record> write) {
     return write.stream()
         .map(Record::event)
-        .anyMatch(
-            event ->
-                event instanceof PeerEvent.PeerCreated
-                    || event instanceof PeerEvent.GroupJoined
-                    || event instanceof PeerEvent.GroupForced);
+        .anyMatch(event ->
+            event instanceof PeerEvent.PeerCreated
+                || event instanceof PeerEvent.GroupJoined
+                || event instanceof PeerEvent.GroupForced);
   }
 
   void detectLoss() {

@@ -71,11 +71,10 @@ final class DiskJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-    return afterDiskLatency(
-        () -> {
-          node.disk().deleteThrough(persistenceId, toSequenceNr);
-          return null;
-        });
+    return afterDiskLatency(() -> {
+      node.disk().deleteThrough(persistenceId, toSequenceNr);
+      return null;
+    });
   }
 
   @Override
@@ -85,17 +84,16 @@ final class DiskJournal extends AsyncWriteJournal {
       long toSequenceNr,
       long max,
       Consumer<PersistentRepr> replay) {
-    return afterDiskLatency(
-        () -> {
-          var events =
-              node.disk().records(persistenceId).stream()
-                  .filter(r -> r.sequenceNr() >= fromSequenceNr && r.sequenceNr() <= toSequenceNr)
-                  .limit(max)
-                  .toList();
-          node.countReplayedEvents(events.size());
-          events.forEach(record -> replay.accept(toPersistentRepr(record)));
-          return null;
-        });
+    return afterDiskLatency(() -> {
+      var events =
+          node.disk().records(persistenceId).stream()
+              .filter(r -> r.sequenceNr() >= fromSequenceNr && r.sequenceNr() <= toSequenceNr)
+              .limit(max)
+              .toList();
+      node.countReplayedEvents(events.size());
+      events.forEach(record -> replay.accept(toPersistentRepr(record)));
+      return null;
+    });
   }
 
   private PersistentRepr toPersistentRepr(Disk.Record record) {
@@ -111,11 +109,10 @@ final class DiskJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    return afterDiskLatency(
-        () -> {
-          var records = node.disk().records(persistenceId);
-          return records.isEmpty() ? 0L : records.get(records.size() - 1).sequenceNr();
-        });
+    return afterDiskLatency(() -> {
+      var records = node.disk().records(persistenceId);
+      return records.isEmpty() ? 0L : records.get(records.size() - 1).sequenceNr();
+    });
   }
 
   private <T> Future<T> afterDiskLatency(Supplier<T> operation) {

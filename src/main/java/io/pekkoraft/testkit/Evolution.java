@@ -114,29 +114,26 @@ public final class Evolution<State> {
    */
   public void record(Path directory, Command<?>... commands) {
     requireNoRecordings(directory, INPUT_SUFFIX);
-    withSerialization(
-        serialization -> {
-          var codec = new PekkoCommandCodec(serialization);
-          var snapshotFormat = machine.snapshotFormat(serialization);
-          var state = machine.emptyState();
-          for (var i = 0; i < commands.length; i++) {
-            var effect = effectOf(machine.version(), state, commands[i]);
-            state = effect.newState().orElse(state);
-            var name = baseFileName(i, commands[i]);
-            write(directory.resolve(name + INPUT_SUFFIX), codec.encode(commands[i]));
-            write(
-                directory.resolve(name + STATE_SUFFIX),
-                Bytes.wrap(serialize(snapshotFormat, state)));
-            var effects = new RecordedEffects(codec).linesOf(effect);
-            if (!effects.isEmpty()) {
-              write(directory.resolve(name + EFFECTS_SUFFIX), String.join("\n", effects));
-            }
-          }
-          if (machine.version() > 1) {
-            write(directory.resolve(VERSION_FILE), String.valueOf(machine.version()));
-          }
-          return null;
-        });
+    withSerialization(serialization -> {
+      var codec = new PekkoCommandCodec(serialization);
+      var snapshotFormat = machine.snapshotFormat(serialization);
+      var state = machine.emptyState();
+      for (var i = 0; i < commands.length; i++) {
+        var effect = effectOf(machine.version(), state, commands[i]);
+        state = effect.newState().orElse(state);
+        var name = baseFileName(i, commands[i]);
+        write(directory.resolve(name + INPUT_SUFFIX), codec.encode(commands[i]));
+        write(directory.resolve(name + STATE_SUFFIX), Bytes.wrap(serialize(snapshotFormat, state)));
+        var effects = new RecordedEffects(codec).linesOf(effect);
+        if (!effects.isEmpty()) {
+          write(directory.resolve(name + EFFECTS_SUFFIX), String.join("\n", effects));
+        }
+      }
+      if (machine.version() > 1) {
+        write(directory.resolve(VERSION_FILE), String.valueOf(machine.version()));
+      }
+      return null;
+    });
   }
 
   /**
@@ -149,16 +146,15 @@ public final class Evolution<State> {
    */
   public void recordMessages(Path directory, Object... messages) {
     requireNoRecordings(directory, MESSAGE_SUFFIX);
-    withSerialization(
-        serialization -> {
-          var codec = new PekkoCommandCodec(serialization);
-          for (var i = 0; i < messages.length; i++) {
-            write(
-                directory.resolve(baseFileName(i, messages[i]) + MESSAGE_SUFFIX),
-                codec.encode(messages[i]));
-          }
-          return null;
-        });
+    withSerialization(serialization -> {
+      var codec = new PekkoCommandCodec(serialization);
+      for (var i = 0; i < messages.length; i++) {
+        write(
+            directory.resolve(baseFileName(i, messages[i]) + MESSAGE_SUFFIX),
+            codec.encode(messages[i]));
+      }
+      return null;
+    });
   }
 
   /**
@@ -203,12 +199,11 @@ public final class Evolution<State> {
               + ". Delete them, and keep the recordings of the later versions.");
     }
     var problems =
-        withSerialization(
-            serialization -> {
-              var found = new ArrayList<String>();
-              new Replay(serialization, version, found).run(files);
-              return found;
-            });
+        withSerialization(serialization -> {
+          var found = new ArrayList<String>();
+          new Replay(serialization, version, found).run(files);
+          return found;
+        });
     if (!problems.isEmpty()) {
       throw new AssertionError(
           "This version is incompatible with the recordings in "

@@ -91,10 +91,8 @@ final class FinalCheck {
               .filter(it -> it.lastApplied().isAtLeast(cluster.oracles().lastCommandIndex()));
       var pending = cluster.oracles().timers().pending();
       if (status
-          .filter(
-              it ->
-                  it.pendingTimers() > pending.size()
-                      || it.pendingTimers() < unskippedTimers().size())
+          .filter(it ->
+              it.pendingTimers() > pending.size() || it.pendingTimers() < unskippedTimers().size())
           .isPresent()) {
         throw new AssertionError(
             id
@@ -158,9 +156,8 @@ final class FinalCheck {
   private static boolean haveAppliedSameLog(List<RaftStatus> statuses) {
     return statuses.stream().map(RaftStatus::lastIndex).distinct().count() == 1
         && statuses.stream()
-            .allMatch(
-                s ->
-                    s.commitIndex().equals(s.lastIndex()) && s.lastApplied().equals(s.lastIndex()));
+            .allMatch(s ->
+                s.commitIndex().equals(s.lastIndex()) && s.lastApplied().equals(s.lastIndex()));
   }
 
   /**

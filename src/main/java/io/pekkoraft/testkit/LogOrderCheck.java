@@ -160,10 +160,9 @@ final class LogOrderCheck {
     var steps =
         log.steps().stream()
             .filter(step -> step.after() < before)
-            .filter(
-                step ->
-                    step.applied().timer().isPresent()
-                        || Objects.equals(keyOf.apply(step.applied().command()), key))
+            .filter(step ->
+                step.applied().timer().isPresent()
+                    || Objects.equals(keyOf.apply(step.applied().command()), key))
             .toList();
     return new AssertionError(
         steps.stream()

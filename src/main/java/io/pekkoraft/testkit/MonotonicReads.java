@@ -42,15 +42,14 @@ final class MonotonicReads {
    */
   long check(long seen, Request<?> read) {
     return log.firstIndexWithResult(seen, (Query<?>) read.message(), read.result())
-        .orElseThrow(
-            () ->
-                new AssertionError(
-                    "a read returns an older state than its client had seen: "
-                        + read.message()
-                        + " returned "
-                        + read.result()
-                        + ", but no state at or after index "
-                        + seen
-                        + " gives that result"));
+        .orElseThrow(() ->
+            new AssertionError(
+                "a read returns an older state than its client had seen: "
+                    + read.message()
+                    + " returned "
+                    + read.result()
+                    + ", but no state at or after index "
+                    + seen
+                    + " gives that result"));
   }
 }

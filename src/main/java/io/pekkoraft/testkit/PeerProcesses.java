@@ -212,18 +212,17 @@ final class PeerProcesses {
    * that actor stops by itself.
    */
   Behavior<Void> watching(Node node, Behavior<RaftMessage> peer) {
-    return Behaviors.setup(
-        context -> {
-          context.watch(context.spawn(peer, "peer"));
-          return Behaviors.receive(Void.class)
-              .onSignal(
-                  Terminated.class,
-                  terminated -> {
-                    stopped(node, terminated);
-                    return Behaviors.same();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      context.watch(context.spawn(peer, "peer"));
+      return Behaviors.receive(Void.class)
+          .onSignal(
+              Terminated.class,
+              terminated -> {
+                stopped(node, terminated);
+                return Behaviors.same();
+              })
+          .build();
+    });
   }
 
   private void published(Node node, ObservedStateMachine<?> observedStateMachine, RaftEvent event) {

@@ -55,11 +55,10 @@ final class ProbedJournal implements PeerPersistence.Factory {
 
   private synchronized void receive(PeerPersistence.Command command, ActorRef<SelfMessage> peer) {
     if (command instanceof PeerPersistence.Write write) {
-      unfinishedWrites.add(
-          () -> {
-            events.addAll(write.events());
-            peer.tell(new SelfMessage.Stored(write.lastEventNumber()));
-          });
+      unfinishedWrites.add(() -> {
+        events.addAll(write.events());
+        peer.tell(new SelfMessage.Stored(write.lastEventNumber()));
+      });
       finishWritesUnlessStalled();
     } else if (command instanceof PeerPersistence.Read read) {
       peer.tell(new SelfMessage.EntriesNotRead(read.number()));

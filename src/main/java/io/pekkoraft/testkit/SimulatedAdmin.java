@@ -129,14 +129,13 @@ public final class SimulatedAdmin {
    */
   private void changeEach(
       Set<PeerId> peers, BiFunction<MembershipChange, PeerId, MembershipChange> step) {
-    changeMembership(
-        empty -> {
-          var change = empty;
-          for (var peer : peers) {
-            change = step.apply(change, peer);
-          }
-          return change;
-        });
+    changeMembership(empty -> {
+      var change = empty;
+      for (var peer : peers) {
+        change = step.apply(change, peer);
+      }
+      return change;
+    });
   }
 
   /**

@@ -138,12 +138,11 @@ public final class SimulatedClient {
       count(isNew ? "sent" : "sent again");
       positions
           .get(once.command())
-          .ifPresent(
-              position ->
-                  shared
-                      .oracles()
-                      .applied()
-                      .sent(number, new Submission(node.peer(), position, once.command())));
+          .ifPresent(position ->
+              shared
+                  .oracles()
+                  .applied()
+                  .sent(number, new Submission(node.peer(), position, once.command())));
     }
     shared.oracles().countRequest();
     shared.record(to, node.peer() + " asks for " + describe(message));

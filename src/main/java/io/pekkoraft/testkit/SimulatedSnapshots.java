@@ -49,12 +49,11 @@ final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
 
   /** Simulates a power loss: truncates a partly received snapshot to a random length. */
   void losePower(RandomGenerator random) {
-    partial.ifPresent(
-        interrupted -> {
-          var content = interrupted.content().toByteArray();
-          interrupted.content().reset();
-          interrupted.content().write(content, 0, random.nextInt(content.length + 1));
-        });
+    partial.ifPresent(interrupted -> {
+      var content = interrupted.content().toByteArray();
+      interrupted.content().reset();
+      interrupted.content().write(content, 0, random.nextInt(content.length + 1));
+    });
   }
 
   private void requireSpace() {

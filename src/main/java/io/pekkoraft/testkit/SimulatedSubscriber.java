@@ -99,15 +99,13 @@ public final class SimulatedSubscriber<T> {
    * that the actor system keeps running after the subscription has stopped.
    */
   private static <M> Behavior<M> staysAlive(Behavior<M> behavior) {
-    return Behaviors.setup(
-        context -> {
-          var child = context.spawn(behavior, "subscriber");
-          return Behaviors.receiveMessage(
-              message -> {
-                child.tell(message);
-                return Behaviors.same();
-              });
-        });
+    return Behaviors.setup(context -> {
+      var child = context.spawn(behavior, "subscriber");
+      return Behaviors.receiveMessage(message -> {
+        child.tell(message);
+        return Behaviors.same();
+      });
+    });
   }
 
   /**

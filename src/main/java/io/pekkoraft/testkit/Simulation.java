@@ -140,13 +140,11 @@ public final class Simulation {
    * @param key returns the key of a command or query
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
-    return with(
-        copy ->
-            copy.historyCheck =
-                cluster ->
-                    new LogOrderCheck(
-                            cluster.replayedLog(), request -> key.apply(type.cast(request)))
-                        .requireLinearizable(cluster.history()));
+    return with(copy ->
+        copy.historyCheck =
+            cluster ->
+                new LogOrderCheck(cluster.replayedLog(), request -> key.apply(type.cast(request)))
+                    .requireLinearizable(cluster.history()));
   }
 
   /**

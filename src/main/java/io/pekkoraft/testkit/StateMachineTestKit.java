@@ -273,10 +273,8 @@ public final class StateMachineTestKit<State> {
   public SortedMap<String, Duration> timers() {
     var timers = new TreeMap<String, Duration>();
     timerTable()
-        .forEach(
-            timer ->
-                timers.put(
-                    timer.name(), Duration.ofMillis(Math.max(0, timer.remainingMillis(now())))));
+        .forEach(timer ->
+            timers.put(timer.name(), Duration.ofMillis(Math.max(0, timer.remainingMillis(now())))));
     return timers;
   }
 

@@ -116,10 +116,9 @@ final class Trace {
       if (lines.size() == maxLines) {
         lines.removeFirst();
       }
-      lines.addLast(
-          () ->
-              String.format(
-                  Locale.ROOT, "%11.6f s  %-8s %s", now / NANOS_PER_SECOND, source, event.get()));
+      lines.addLast(() ->
+          String.format(
+              Locale.ROOT, "%11.6f s  %-8s %s", now / NANOS_PER_SECOND, source, event.get()));
     }
   }
 

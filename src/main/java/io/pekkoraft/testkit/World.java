@@ -238,25 +238,24 @@ final class World {
    * @return true if the condition holds, or false if the deadline was reached first
    */
   boolean runUntil(BooleanSupplier condition, long deadline) {
-    return runWithoutBlocking(
-        () -> {
-          while (true) {
-            drain();
-            throwFailure();
-            if (condition.getAsBoolean()) {
-              return true;
-            }
-            var next = events.peek();
-            if (next == null || next.at() > deadline) {
-              advanceTo(deadline);
-              return false;
-            }
-            events.poll();
-            advanceTo(next.at());
-            countStep(next.node, next.action);
-            next.fire();
-          }
-        });
+    return runWithoutBlocking(() -> {
+      while (true) {
+        drain();
+        throwFailure();
+        if (condition.getAsBoolean()) {
+          return true;
+        }
+        var next = events.peek();
+        if (next == null || next.at() > deadline) {
+          advanceTo(deadline);
+          return false;
+        }
+        events.poll();
+        advanceTo(next.at());
+        countStep(next.node, next.action);
+        next.fire();
+      }
+    });
   }
 
   private void advanceTo(long nanos) {
@@ -377,11 +376,10 @@ final class World {
    */
   void boot(Node node, Runnable body) {
     try {
-      runWithoutBlocking(
-          () -> {
-            runAs(node, body);
-            return null;
-          });
+      runWithoutBlocking(() -> {
+        runAs(node, body);
+        return null;
+      });
     } catch (RuntimeException | Error e) {
       // Throw a recorded failure in preference to e, which may be only a consequence of that
       // failure.

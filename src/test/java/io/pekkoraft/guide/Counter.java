@@ -47,10 +47,9 @@ public class Counter extends StateMachine<Counter.Sum> {
     counter
         .propose(new Add(42)) // completes when a quorum has the command on disk
         .thenCompose(sum -> counter.read(new Get())) // sees all acknowledged writes
-        .whenComplete(
-            (sum, failure) -> {
-              System.out.println(failure == null ? "The sum is " + sum : failure);
-              system.terminate();
-            });
+        .whenComplete((sum, failure) -> {
+          System.out.println(failure == null ? "The sum is " + sum : failure);
+          system.terminate();
+        });
   }
 }

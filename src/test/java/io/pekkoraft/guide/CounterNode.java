@@ -31,20 +31,18 @@ public class CounterNode {
                     "pekko-raft.data-dir", "data/" + self))
             .withFallback(ConfigFactory.load());
     return ActorSystem.create(
-        Behaviors.setup(
-            context -> {
-              // An exception in this block is logged and ends the process.
-              var system = context.getSystem();
-              var counter =
-                  RaftGroup.spawn(
-                      system, "counter", self, nodes, Counter::new, RaftSettings.create(system));
-              counter
-                  .propose(new Counter.Add(1))
-                  .whenComplete(
-                      (sum, failure) ->
-                          System.out.println(failure == null ? "The sum is " + sum : failure));
-              return Behaviors.empty();
-            }),
+        Behaviors.setup(context -> {
+          // An exception in this block is logged and ends the process.
+          var system = context.getSystem();
+          var counter =
+              RaftGroup.spawn(
+                  system, "counter", self, nodes, Counter::new, RaftSettings.create(system));
+          counter
+              .propose(new Counter.Add(1))
+              .whenComplete((sum, failure) ->
+                  System.out.println(failure == null ? "The sum is " + sum : failure));
+          return Behaviors.empty();
+        }),
         address.system(),
         config);
   }

@@ -20,17 +20,16 @@ class CounterTest {
     Simulation.of(Counter::new)
         .peers(3)
         .seed(42)
-        .run(
-            cluster -> {
-              var old = cluster.awaitLeader();
-              cluster.isolate(old);
-              var lost = cluster.propose(old, new Counter.Add(1)); // is not committed
-              var added = cluster.newClient().propose(new Counter.Add(2)); // is committed
-              cluster.await("the sum", () -> added.outcome() == Request.Outcome.DONE);
-              assertThat(added.result()).isEqualTo(2);
-              cluster.heal(old);
-              cluster.await("a reply", () -> lost.outcome() == Request.Outcome.UNKNOWN);
-            });
+        .run(cluster -> {
+          var old = cluster.awaitLeader();
+          cluster.isolate(old);
+          var lost = cluster.propose(old, new Counter.Add(1)); // is not committed
+          var added = cluster.newClient().propose(new Counter.Add(2)); // is committed
+          cluster.await("the sum", () -> added.outcome() == Request.Outcome.DONE);
+          assertThat(added.result()).isEqualTo(2);
+          cluster.heal(old);
+          cluster.await("a reply", () -> lost.outcome() == Request.Outcome.UNKNOWN);
+        });
   }
 
   @Test

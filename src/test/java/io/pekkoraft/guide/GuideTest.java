@@ -114,10 +114,8 @@ class GuideTest {
       examples.append(withoutWhitespace(Files.readString(file)));
     }
     assertThat(codeBlocks(page, "java"))
-        .allSatisfy(
-            block ->
-                assertThat(examples)
-                    .containsSubsequence(withoutWhitespace(block).split("//\\.{3}")));
+        .allSatisfy(block ->
+            assertThat(examples).containsSubsequence(withoutWhitespace(block).split("//\\.{3}")));
   }
 
   @ParameterizedTest

@@ -53,14 +53,13 @@ class OrderBookTest {
   void failure() {
     var tables = InMemoryTables.of(KIT.system(), OrderBook.VIEW);
 
-    assertThatThrownBy(
-            () ->
-                tables.process(
-                    (rows, event) -> {
-                      OrderBook.process(rows, event);
-                      throw new IOException("Bad event");
-                    },
-                    new Named("ann", "Ann")))
+    assertThatThrownBy(() ->
+            tables.process(
+                (rows, event) -> {
+                  OrderBook.process(rows, event);
+                  throw new IOException("Bad event");
+                },
+                new Named("ann", "Ann")))
         .isInstanceOf(IOException.class);
 
     assertThat(tables.reader().count(OrderBook.CUSTOMERS.byKey()).toCompletableFuture().join())

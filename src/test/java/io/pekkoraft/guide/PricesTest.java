@@ -60,12 +60,11 @@ class PricesTest {
         RestartSettings.create(Duration.ofSeconds(1), Duration.ofSeconds(10), 0.2),
         () ->
             Source.completionStage(prices.readWithIndex(new GetPrice()))
-                .flatMapConcat(
-                    current ->
-                        prices
-                            .subscribe(Price.class, current.index())
-                            .mapConcat(Notification::values)
-                            .prepend(Source.single(current.result()))));
+                .flatMapConcat(current ->
+                    prices
+                        .subscribe(Price.class, current.index())
+                        .mapConcat(Notification::values)
+                        .prepend(Source.single(current.result()))));
   }
 
   @Test
@@ -85,29 +84,26 @@ class PricesTest {
   @DisplayName("a simulated subscriber outlives the leader")
   void simulated() {
     Simulation.of(Prices::new)
-        .run(
-            cluster -> {
-              var subscriber = cluster.subscribe(Price.class, LogIndex.ZERO);
-              cluster.replicate(new SetPrice(100), 3);
-              cluster.crash(cluster.awaitLeader());
-              cluster.newClient().propose(new SetPrice(200));
-              cluster.await("both prices", () -> subscriber.values().size() == 2);
-              assertThat(subscriber.values()).containsExactly(new Price(100), new Price(200));
-            });
+        .run(cluster -> {
+          var subscriber = cluster.subscribe(Price.class, LogIndex.ZERO);
+          cluster.replicate(new SetPrice(100), 3);
+          cluster.crash(cluster.awaitLeader());
+          cluster.newClient().propose(new SetPrice(200));
+          cluster.await("both prices", () -> subscriber.values().size() == 2);
+          assertThat(subscriber.values()).containsExactly(new Price(100), new Price(200));
+        });
   }
 
   record Export(Term token) {}
 
   static Behavior<String> exporter(Term term, ActorRef<Export> storage) {
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startTimerWithFixedDelay("tick", "tick", Duration.ZERO, Duration.ofMinutes(1));
-          return Behaviors.receiveMessage(
-              tick -> {
-                storage.tell(new Export(term));
-                return Behaviors.same();
-              });
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay("tick", "tick", Duration.ZERO, Duration.ofMinutes(1));
+      return Behaviors.receiveMessage(tick -> {
+        storage.tell(new Export(term));
+        return Behaviors.same();
+      });
+    });
   }
 
   @Test

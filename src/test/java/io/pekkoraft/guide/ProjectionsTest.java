@@ -78,14 +78,13 @@ class ProjectionsTest {
                 system, RaftReadJournal.Identifier(), "Account", 0, 1023),
             () -> Transaction.begin(url),
             () ->
-                JdbcHandler.fromFunction(
-                    (transaction, envelope) -> {
-                      try (var statement = transaction.connection().createStatement()) {
-                        statement.execute("UPDATE seen SET events = events + 1");
-                      } catch (SQLException e) {
-                        throw new IllegalStateException(e);
-                      }
-                    }),
+                JdbcHandler.fromFunction((transaction, envelope) -> {
+                  try (var statement = transaction.connection().createStatement()) {
+                    statement.execute("UPDATE seen SET events = events + 1");
+                  } catch (SQLException e) {
+                    throw new IllegalStateException(e);
+                  }
+                }),
             system);
     system.systemActorOf(ProjectionBehavior.create(projection), "count", Props.empty());
   }

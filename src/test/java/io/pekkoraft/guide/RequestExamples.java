@@ -25,20 +25,19 @@ final class RequestExamples {
   static CompletionStage<String> proposeAndHandleErrors(RaftGroup counter) {
     return counter
         .propose(new Add(42))
-        .handle(
-            (sum, failure) -> {
-              var cause = failure instanceof CompletionException ? failure.getCause() : failure;
-              if (cause == null) {
-                return "The sum is " + sum;
-              } else if (cause instanceof RaftException.OutcomeUnknown) {
-                return "The addition may or may not take effect; do not repeat it";
-              } else if (cause instanceof RaftException.NotLeader
-                  || cause instanceof RaftException.Overloaded) {
-                return "Nothing happened; try again later";
-              } else {
-                return "Do not try again: " + cause.getMessage();
-              }
-            });
+        .handle((sum, failure) -> {
+          var cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          if (cause == null) {
+            return "The sum is " + sum;
+          } else if (cause instanceof RaftException.OutcomeUnknown) {
+            return "The addition may or may not take effect; do not repeat it";
+          } else if (cause instanceof RaftException.NotLeader
+              || cause instanceof RaftException.Overloaded) {
+            return "Nothing happened; try again later";
+          } else {
+            return "Do not try again: " + cause.getMessage();
+          }
+        });
   }
 
   static CompletionStage<Long> proposeAndReadInSession(RaftGroup counter) {

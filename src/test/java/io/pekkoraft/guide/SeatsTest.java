@@ -48,14 +48,12 @@ class SeatsTest {
   void inSimulator() {
     Simulation.of(Seats::new)
         .linearizable()
-        .run(
-            cluster -> {
-              cluster.replicate(new Seats.Reserve("1A"), 3);
-              cluster.runFor(Duration.ofSeconds(595));
-              cluster.crash(cluster.awaitLeader());
-              cluster.await(
-                  "the seat is free", () -> cluster.appliedBy(new Seats.Expire("1A")) == 2);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Seats.Reserve("1A"), 3);
+          cluster.runFor(Duration.ofSeconds(595));
+          cluster.crash(cluster.awaitLeader());
+          cluster.await("the seat is free", () -> cluster.appliedBy(new Seats.Expire("1A")) == 2);
+        });
   }
 
   @Test

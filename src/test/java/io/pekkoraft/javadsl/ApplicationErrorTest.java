@@ -103,10 +103,9 @@ class ApplicationErrorTest {
 
     var index = awaitApplyFailureOnAllPeers(group);
     assertThatThrownBy(() -> await(group.propose(new Parse("("))))
-        .satisfies(
-            refused ->
-                assertThat(refused.getCause())
-                    .isInstanceOfAny(Overloaded.class, RaftException.NotLeader.class));
+        .satisfies(refused ->
+            assertThat(refused.getCause())
+                .isInstanceOfAny(Overloaded.class, RaftException.NotLeader.class));
     assertThat(await(otherGroup.propose(new Add(1)))).isEqualTo(1);
 
     await(group.admin().skipEntry(index, Set.of()));

@@ -69,14 +69,13 @@ class BusyApplicationTest {
       kit.system()
           .dispatchers()
           .lookup(dispatcher)
-          .execute(
-              () -> {
-                try {
-                  testEnded.await();
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                }
-              });
+          .execute(() -> {
+            try {
+              testEnded.await();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+          });
     }
   }
 
@@ -92,11 +91,10 @@ class BusyApplicationTest {
     var listener =
         kit.system()
             .systemActorOf(
-                Behaviors.<RaftEvent>receiveMessage(
-                    event -> {
-                      events.add(event);
-                      return Behaviors.same();
-                    }),
+                Behaviors.<RaftEvent>receiveMessage(event -> {
+                  events.add(event);
+                  return Behaviors.same();
+                }),
                 "listener",
                 RaftDispatchers.PEERS);
 

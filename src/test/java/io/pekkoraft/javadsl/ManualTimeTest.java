@@ -165,11 +165,10 @@ class ManualTimeTest {
         () -> ask(leader, replyTo -> new ClientMessage.Read<>(new Get(), replyTo));
     time.timePasses(Duration.ofMinutes(59));
     assertThat(count.get()).isZero();
-    eventually(
-        () -> {
-          time.timePasses(Duration.ofMinutes(1));
-          return assertThat(count.get()).isEqualTo(1);
-        });
+    eventually(() -> {
+      time.timePasses(Duration.ofMinutes(1));
+      return assertThat(count.get()).isEqualTo(1);
+    });
     Instant now =
         ask(leader, replyTo -> new ClientMessage.Propose<>(new IncrementAfter(1), replyTo));
     assertThat(now).isAfterOrEqualTo(started.plus(Duration.ofHours(1)));
@@ -242,12 +241,11 @@ class ManualTimeTest {
       eventually(() -> assertThat(afterAStep.get().lastApplied().value()).isPositive());
 
       PersistenceTestKit.create(inMemory.system())
-          .withPolicy(
-              (id, operation) -> {
-                isWriting.complete(null);
-                mayFinish.join();
-                return ProcessingSuccess.getInstance();
-              });
+          .withPolicy((id, operation) -> {
+            isWriting.complete(null);
+            mayFinish.join();
+            return ProcessingSuccess.getInstance();
+          });
       var replies = inMemory.<StatusReply<Long>>createTestProbe();
       peer.tell(new ClientMessage.Propose<>(new Increment(), replies.ref()));
       assertThat(isWriting).succeedsWithin(Duration.ofSeconds(40));
@@ -378,14 +376,13 @@ class ManualTimeTest {
 
   /** Lets time pass until all running peers know the same leader, and returns its status. */
   private RaftStatus awaitLeader(Duration step) {
-    return eventually(
-        () -> {
-          time.timePasses(step);
-          var all = peers.keySet().stream().map(this::status).toList();
-          var leader = all.stream().filter(RaftStatus::isLeader).findAny().orElseThrow();
-          assertThat(all).allMatch(status -> status.leader().equals(leader.leader()));
-          return leader;
-        });
+    return eventually(() -> {
+      time.timePasses(step);
+      var all = peers.keySet().stream().map(this::status).toList();
+      var leader = all.stream().filter(RaftStatus::isLeader).findAny().orElseThrow();
+      assertThat(all).allMatch(status -> status.leader().equals(leader.leader()));
+      return leader;
+    });
   }
 
   private <R> R ask(PeerId id, Function<ActorRef<StatusReply<R>>, ClientMessage> request) {
@@ -402,11 +399,10 @@ class ManualTimeTest {
 
   private <T> T whileTimePasses(Duration step, CompletionStage<T> stage) {
     var result = stage.toCompletableFuture();
-    eventually(
-        () -> {
-          time.timePasses(step);
-          return assertThat(result).isDone();
-        });
+    eventually(() -> {
+      time.timePasses(step);
+      return assertThat(result).isDone();
+    });
     return result.join();
   }
 

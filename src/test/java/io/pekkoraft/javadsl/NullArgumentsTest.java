@@ -78,11 +78,10 @@ class NullArgumentsTest {
         .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
         .filter(method -> Modifier.isPublic(method.getModifiers()))
         .filter(method -> !method.getName().equals("equals"))
-        .flatMap(
-            method ->
-                IntStream.range(0, method.getParameterCount())
-                    .filter(i -> !method.getParameterTypes()[i].isPrimitive())
-                    .mapToObj(i -> Arguments.of(method, method.getParameters()[i].getName(), i)));
+        .flatMap(method ->
+            IntStream.range(0, method.getParameterCount())
+                .filter(i -> !method.getParameterTypes()[i].isPrimitive())
+                .mapToObj(i -> Arguments.of(method, method.getParameters()[i].getName(), i)));
   }
 
   @ParameterizedTest(name = "{1} of {0}")

@@ -156,17 +156,16 @@ class RaftGroupOverNodesTest {
     var broken = PeerId.of("broken");
     addresses.put(broken, nodes.address("p4"));
     var failure = new IllegalStateException("simulated failure");
-    assertThatThrownBy(
-            () ->
-                RaftGroup.join(
-                    system,
-                    "sum",
-                    broken,
-                    Map.copyOf(addresses),
-                    () -> {
-                      throw failure;
-                    },
-                    RaftSettings.create(system)))
+    assertThatThrownBy(() ->
+            RaftGroup.join(
+                system,
+                "sum",
+                broken,
+                Map.copyOf(addresses),
+                () -> {
+                  throw failure;
+                },
+                RaftSettings.create(system)))
         .isSameAs(failure);
 
     addresses.put(P4, addresses.remove(broken));
@@ -230,13 +229,12 @@ class RaftGroupOverNodesTest {
     // Twice the wait, so that two of any three groups with the same leader meet in a message.
     startNodes("pekko-raft.heartbeat-interval = 20ms");
     var coalescedReplies = new LongAdder();
-    traffic.observe(
-        message -> {
-          if (message instanceof CoalescedMessages all
-              && all.deliveries().stream().anyMatch(it -> it.message() instanceof AppendAccepted)) {
-            coalescedReplies.increment();
-          }
-        });
+    traffic.observe(message -> {
+      if (message instanceof CoalescedMessages all
+          && all.deliveries().stream().anyMatch(it -> it.message() instanceof AppendAccepted)) {
+        coalescedReplies.increment();
+      }
+    });
     for (var i = 0; i < 12; i++) {
       for (var peer : nodes.addresses().keySet()) {
         spawn("sum-" + i, peer, nodes.addresses());

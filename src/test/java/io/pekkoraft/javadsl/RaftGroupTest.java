@@ -264,10 +264,9 @@ class RaftGroupTest {
     assertThat(explained.get(leader).problems().get(0).kind())
         .isIn(Problem.Kind.NO_LEADER, Problem.Kind.NO_QUORUM);
     assertThat(explained)
-        .allSatisfy(
-            (peer, explanation) ->
-                assertThat(explanation.problems().get(0).kind() == Problem.Kind.NO_ANSWER)
-                    .isEqualTo(!peer.equals(leader)));
+        .allSatisfy((peer, explanation) ->
+            assertThat(explanation.problems().get(0).kind() == Problem.Kind.NO_ANSWER)
+                .isEqualTo(!peer.equals(leader)));
     await(group.stop());
   }
 
@@ -401,10 +400,8 @@ class RaftGroupTest {
     assertThatThrownBy(
             () -> RaftGroup.spawn(kit.system(), "..", PeerId.setOf("p1"), SumMachine::new))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(
-            () ->
-                RaftGroup.spawn(
-                    kit.system(), "empty", Collections.emptySortedSet(), SumMachine::new))
+    assertThatThrownBy(() ->
+            RaftGroup.spawn(kit.system(), "empty", Collections.emptySortedSet(), SumMachine::new))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("at least one peer");
   }

@@ -84,10 +84,9 @@ class UnrestorableStateTest {
   @Test
   @DisplayName("spawn fails if the empty state can't be read back")
   void emptyState() {
-    assertThatThrownBy(
-            () ->
-                RaftGroup.spawn(
-                    kit.system(), "jobs", Set.of(PEER), () -> machine(UNREADABLE, UNREADABLE)))
+    assertThatThrownBy(() ->
+            RaftGroup.spawn(
+                kit.system(), "jobs", Set.of(PEER), () -> machine(UNREADABLE, UNREADABLE)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll(Jobs.class.getName(), "at Jobs.phases[]");
   }

@@ -86,15 +86,14 @@ class WrongDirectoryTest {
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(directory.toString())
           .hasMessageContaining("belongs to peer p1");
-      assertThatThrownBy(
-              () ->
-                  RaftGroup.join(
-                      system,
-                      "sum",
-                      P2,
-                      nodes.addresses(),
-                      SumMachine::new,
-                      RaftSettings.create(system)))
+      assertThatThrownBy(() ->
+              RaftGroup.join(
+                  system,
+                  "sum",
+                  P2,
+                  nodes.addresses(),
+                  SumMachine::new,
+                  RaftSettings.create(system)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("belongs to peer p1");
       nodes.stop("p2");

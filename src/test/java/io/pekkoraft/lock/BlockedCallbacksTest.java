@@ -134,11 +134,10 @@ class BlockedCallbacksTest {
 
   /** The steps are so small that they can't add up to a loss before this method times out. */
   private void passTimeUntil(Callable<Boolean> condition) throws Exception {
-    awaitUntil(
-        () -> {
-          time.timePasses(Duration.ofMillis(20));
-          return condition.call();
-        });
+    awaitUntil(() -> {
+      time.timePasses(Duration.ofMillis(20));
+      return condition.call();
+    });
   }
 
   private final class CountingMachine extends StateMachine<LockTable> {

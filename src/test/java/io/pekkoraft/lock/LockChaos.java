@@ -86,14 +86,13 @@ public final class LockChaos {
         () -> {
           if (hasFaults) {
             request(client, name)
-                .whenComplete(
-                    (lock, failure) -> {
-                      if (failure == null && lock.isPresent()) {
-                        hold(client, lock.get());
-                      } else {
-                        contendLater(client, name);
-                      }
-                    });
+                .whenComplete((lock, failure) -> {
+                  if (failure == null && lock.isPresent()) {
+                    hold(client, lock.get());
+                  } else {
+                    contendLater(client, name);
+                  }
+                });
           }
         });
   }

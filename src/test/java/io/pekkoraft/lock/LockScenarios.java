@@ -386,15 +386,14 @@ public final class LockScenarios {
   private RunningJob startJob(Client client, CompletionStage<String> work) {
     var started = new CompletableFuture<HeldLock>();
     var result =
-        client.call(
-            it ->
-                it.withLock(
-                    LOCK,
-                    lock -> {
-                      client.check(lock);
-                      started.complete(lock);
-                      return work;
-                    }));
+        client.call(it ->
+            it.withLock(
+                LOCK,
+                lock -> {
+                  client.check(lock);
+                  started.complete(lock);
+                  return work;
+                }));
     return new RunningJob(locks.await(started), result);
   }
 

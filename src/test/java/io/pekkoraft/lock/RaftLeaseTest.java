@@ -91,19 +91,18 @@ class RaftLeaseTest {
   }
 
   private static Behavior<String> reporting(String name, TestProbe<String> events) {
-    return Behaviors.setup(
-        context -> {
-          events.ref().tell(name + " starts");
-          return Behaviors.receive(String.class)
-              .onAnyMessage(message -> Behaviors.same())
-              .onSignal(
-                  PostStop.class,
-                  signal -> {
-                    events.ref().tell(name + " stops");
-                    return Behaviors.same();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      events.ref().tell(name + " starts");
+      return Behaviors.receive(String.class)
+          .onAnyMessage(message -> Behaviors.same())
+          .onSignal(
+              PostStop.class,
+              signal -> {
+                events.ref().tell(name + " stops");
+                return Behaviors.same();
+              })
+          .build();
+    });
   }
 
   @Test

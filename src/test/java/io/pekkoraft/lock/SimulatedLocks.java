@@ -101,25 +101,23 @@ final class SimulatedLocks {
     var current = new AtomicReference<SimulatedLocks>();
     return setup
         .apply(Simulation.of(() -> new ObservedMachine(current)))
-        .run(
-            cluster -> {
-              var locks = new SimulatedLocks(cluster);
-              current.set(locks);
-              scenario.accept(locks);
-              locks.end();
-            });
+        .run(cluster -> {
+          var locks = new SimulatedLocks(cluster);
+          current.set(locks);
+          scenario.accept(locks);
+          locks.end();
+        });
   }
 
   /** Restarts all processes with a client. {@code application} runs at each start of one. */
   void start(Consumer<Client> application) {
     var founders = Set.copyOf(cluster.peers());
     onStart = application;
-    cluster.runInEachProcess(
-        process -> {
-          var client = new Client(process, founders);
-          clients.put(process.peer(), client);
-          onStart.accept(client);
-        });
+    cluster.runInEachProcess(process -> {
+      var client = new Client(process, founders);
+      clients.put(process.peer(), client);
+      onStart.accept(client);
+    });
   }
 
   Cluster cluster() {
@@ -159,12 +157,11 @@ final class SimulatedLocks {
   /** The earliest instant at which a client could learn of a grant is when a peer applies it. */
   private void applied(LockTable table, Command<?> command) {
     lockOf(command)
-        .ifPresent(
-            name -> {
-              var token = table.lock(name).token();
-              highestTokens.merge(name, token, Math::max);
-              requireNoEarlierHolder(name, token);
-            });
+        .ifPresent(name -> {
+          var token = table.lock(name).token();
+          highestTokens.merge(name, token, Math::max);
+          requireNoEarlierHolder(name, token);
+        });
   }
 
   /** The only lock that a command can grant. */

@@ -69,12 +69,11 @@ record Checks(Nodes nodes, Model model) {
     for (var history : model.histories()) {
       replies.put(
           history.entity(),
-          nodes.ask(
-              node -> {
-                try (var entity = new RunningEntity(node, history.entity())) {
-                  return entity.read();
-                }
-              }));
+          nodes.ask(node -> {
+            try (var entity = new RunningEntity(node, history.entity())) {
+              return entity.read();
+            }
+          }));
     }
     return replies;
   }
@@ -99,11 +98,10 @@ record Checks(Nodes nodes, Model model) {
   }
 
   private List<Stored> eventsOf(Entity entity) throws Exception {
-    return query(
-        node ->
-            readJournal(node)
-                .currentEventsByPersistenceId(entity.persistenceId(), 0, Long.MAX_VALUE)
-                .map(envelope -> Delivery.of(envelope).event()));
+    return query(node ->
+        readJournal(node)
+            .currentEventsByPersistenceId(entity.persistenceId(), 0, Long.MAX_VALUE)
+            .map(envelope -> Delivery.of(envelope).event()));
   }
 
   private void eventsByTag() throws Exception {
@@ -126,11 +124,10 @@ record Checks(Nodes nodes, Model model) {
 
   private void eventsBySlices() throws Exception {
     List<Delivery> found =
-        query(
-            node ->
-                readJournal(node)
-                    .currentEventsBySlices(Type.LEDGER.name(), 0, 1023, Offset.noOffset())
-                    .map(Delivery::of));
+        query(node ->
+            readJournal(node)
+                .currentEventsBySlices(Type.LEDGER.name(), 0, 1023, Offset.noOffset())
+                .map(Delivery::of));
     requireFeed("all slices", found, model.ledgerEvents(event -> true), model);
   }
 
@@ -188,12 +185,11 @@ record Checks(Nodes nodes, Model model) {
               .filter(History::exists)
               .map(history -> history.entity().persistenceId());
       var found =
-          nodes.ask(
-              node ->
-                  await(
-                      RaftStore.get(node)
-                          .storedEntities()
-                          .ids(type.name() + "|", Optional.empty(), StoredEntities.MAX_PAGE_SIZE)));
+          nodes.ask(node ->
+              await(
+                  RaftStore.get(node)
+                      .storedEntities()
+                      .ids(type.name() + "|", Optional.empty(), StoredEntities.MAX_PAGE_SIZE)));
       assertThat(found)
           .as("the ids of %s", type)
           .containsExactlyInAnyOrderElementsOf(expected.toList());

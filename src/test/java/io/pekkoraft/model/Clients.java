@@ -59,20 +59,19 @@ final class Clients implements AutoCloseable {
    * events, until a write is acknowledged. That decides the outcome of all earlier ones.
    */
   static void write(Nodes nodes, History history, SplittableRandom random) throws Exception {
-    nodes.ask(
-        node -> {
-          try (var entity = new RunningEntity(node, history.entity())) {
-            history.observe(entity.read());
-            for (var writes = random.nextInt(1, 4); writes > 0; writes--) {
-              var events = events(history, random);
-              var expected = history.begin(events);
-              assertThat(entity.write(events)).isEqualTo(expected);
-              history.observe(expected);
-            }
-            // This reply waits for a snapshot, after which retention begins.
-            return entity.read();
-          }
-        });
+    nodes.ask(node -> {
+      try (var entity = new RunningEntity(node, history.entity())) {
+        history.observe(entity.read());
+        for (var writes = random.nextInt(1, 4); writes > 0; writes--) {
+          var events = events(history, random);
+          var expected = history.begin(events);
+          assertThat(entity.write(events)).isEqualTo(expected);
+          history.observe(expected);
+        }
+        // This reply waits for a snapshot, after which retention begins.
+        return entity.read();
+      }
+    });
   }
 
   /** Events keep their entity's secret until it is deleted. A durable state also replaces it. */

@@ -118,9 +118,8 @@ record Entity(Type type, String name) {
       return (state, command) ->
           Effect()
               .persist(command.events())
-              .thenRun(
-                  (State next) ->
-                      command.reply().complete(new Reply(lastSequenceNumber(context), next)));
+              .thenRun((State next) ->
+                  command.reply().complete(new Reply(lastSequenceNumber(context), next)));
     }
 
     @Override

@@ -25,16 +25,15 @@ final class LiveQuery {
   /** Waits for all events of the model, and requires that each has come once and in order. */
   void check(Nodes nodes, Model model) throws Exception {
     expected.putAll(model.ledgerEvents(event -> event.tags().contains(TAG)));
-    nodes.ask(
-        node -> {
-          if (stream.isDone()) {
-            resume(node);
-          }
-          Nodes.retryUnless(
-              delivered.size() >= expected.size(),
-              "the live query has %d of %d events".formatted(delivered.size(), expected.size()));
-          return Done.done();
-        });
+    nodes.ask(node -> {
+      if (stream.isDone()) {
+        resume(node);
+      }
+      Nodes.retryUnless(
+          delivered.size() >= expected.size(),
+          "the live query has %d of %d events".formatted(delivered.size(), expected.size()));
+      return Done.done();
+    });
     Checks.requireFeed("the live query", delivered, expected, model);
   }
 

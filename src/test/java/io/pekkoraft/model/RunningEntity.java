@@ -32,24 +32,22 @@ final class RunningEntity implements AutoCloseable {
 
   /** Watches the entity, so that a request fails when it stops, and not after a timeout. */
   private Behavior<Command> parentOf(Entity entity) {
-    return Behaviors.setup(
-        context -> {
-          var child = context.spawnAnonymous(entity.behavior());
-          context.watch(child);
-          return Behaviors.receive(Command.class)
-              .onAnyMessage(
-                  command -> {
-                    child.tell(command);
-                    return Behaviors.same();
-                  })
-              .onSignal(
-                  Terminated.class,
-                  signal -> {
-                    fail(entity + " has stopped; the log has the reason.");
-                    return Behaviors.stopped();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      var child = context.spawnAnonymous(entity.behavior());
+      context.watch(child);
+      return Behaviors.receive(Command.class)
+          .onAnyMessage(command -> {
+            child.tell(command);
+            return Behaviors.same();
+          })
+          .onSignal(
+              Terminated.class,
+              signal -> {
+                fail(entity + " has stopped; the log has the reason.");
+                return Behaviors.stopped();
+              })
+          .build();
+    });
   }
 
   private void fail(String reason) {

@@ -84,11 +84,10 @@ sealed interface Step {
   record RestartAll() implements Step {
     @Override
     public void apply(Run run) throws Exception {
-      run.underLoad(
-          clients -> {
-            run.nodes().killAll();
-            run.nodes().startAll();
-          });
+      run.underLoad(clients -> {
+        run.nodes().killAll();
+        run.nodes().startAll();
+      });
     }
   }
 
@@ -110,12 +109,11 @@ sealed interface Step {
             passesBefore.putIfAbsent(node, counter(metrics, "passes"));
             return counter(metrics, "passes") - passesBefore.get(node);
           };
-      run.underLoad(
-          clients -> {
-            run.nodes().awaitOnEach(newPasses, passes -> passes >= 0);
-            // The first pass to end may have begun earlier.
-            run.nodes().awaitOnEach(newPasses, passes -> passes >= 2);
-          });
+      run.underLoad(clients -> {
+        run.nodes().awaitOnEach(newPasses, passes -> passes >= 0);
+        // The first pass to end may have begun earlier.
+        run.nodes().awaitOnEach(newPasses, passes -> passes >= 2);
+      });
     }
 
     private static double counter(String metrics, String name) {
@@ -136,12 +134,9 @@ sealed interface Step {
         var history = run.model().histories(type).get(index);
         var begin = Interval.now();
         run.nodes()
-            .ask(
-                node ->
-                    await(
-                        RaftStore.get(node)
-                            .storedEntities()
-                            .delete(history.entity().persistenceId())));
+            .ask(node ->
+                await(
+                    RaftStore.get(node).storedEntities().delete(history.entity().persistenceId())));
         history.deleted(Interval.since(begin));
       }
     }
@@ -161,16 +156,15 @@ sealed interface Step {
             CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, prefix).with(RepairOption.IN_USE);
         var begin = Interval.now();
         run.nodes()
-            .ask(
-                node -> {
-                  var report =
-                      await(
-                          new Repairs(node)
-                              .cleanUp(cleanup, await(new Repairs(node).preview(cleanup))));
-                  assertThat(report.with(RepairReport.Status.REFUSED)).isEmpty();
-                  Nodes.retryUnless(report.with(RepairReport.Status.SKIPPED).isEmpty(), report);
-                  return report;
-                });
+            .ask(node -> {
+              var report =
+                  await(
+                      new Repairs(node)
+                          .cleanUp(cleanup, await(new Repairs(node).preview(cleanup))));
+              assertThat(report.with(RepairReport.Status.REFUSED)).isEmpty();
+              Nodes.retryUnless(report.with(RepairReport.Status.SKIPPED).isEmpty(), report);
+              return report;
+            });
         history.deleted(Interval.since(begin));
       }
     }
@@ -194,12 +188,11 @@ sealed interface Step {
       var first = history.events().keySet().iterator().next();
       var event =
           ((Entity.Event) first.event()).withRemark(Marker.random().text() + " ".repeat(padding));
-      nodes.ask(
-          node -> {
-            var entities = EntityReader.of(node);
-            var old = await(entities.events(first.persistenceId(), first.sequenceNr(), 1)).get(0);
-            return await(new Repairs(node).replaceEvent(old, event));
-          });
+      nodes.ask(node -> {
+        var entities = EntityReader.of(node);
+        var old = await(entities.events(first.persistenceId(), first.sequenceNr(), 1)).get(0);
+        return await(new Repairs(node).replaceEvent(old, event));
+      });
       history.replaced(first.sequenceNr(), event.remark());
     }
   }
@@ -306,12 +299,10 @@ sealed interface Step {
     @Override
     public void apply(Run run) throws Exception {
       run.holdBackDeletions();
-      run.underLoad(
-          clients -> {
-            run.save(
-                Medium.BACKUP, run.nodes().ask(node -> backUp(node, run.newDirectory("backup"))));
-            clients.awaitProgress();
-          });
+      run.underLoad(clients -> {
+        run.save(Medium.BACKUP, run.nodes().ask(node -> backUp(node, run.newDirectory("backup"))));
+        clients.awaitProgress();
+      });
       run.checks().eventsById();
       run.resumeTrails();
     }
@@ -335,24 +326,21 @@ sealed interface Step {
     public void apply(Run run) throws Exception {
       var archive = run.nodes().archive();
       run.holdBackDeletions();
-      run.underLoad(
-          clients -> {
-            run.resumeTrails();
-            // An instant before the first base, or one that is uncertain, is not offered.
-            var instant =
-                awaitValue(
-                    () -> archivedInstant(run.nodes(), clients),
-                    time ->
-                        Backups.listArchive(archive).stream()
-                            .anyMatch(range -> range.contains(time)));
-            run.save(
-                Medium.ARCHIVE,
-                new RestorePoint(
-                    new Interval(instant.minus(SKEW), instant.plus(SKEW)),
-                    target ->
-                        Backups.restoreArchive(
-                            archive, Optional.of(instant), target, progress -> {})));
-          });
+      run.underLoad(clients -> {
+        run.resumeTrails();
+        // An instant before the first base, or one that is uncertain, is not offered.
+        var instant =
+            awaitValue(
+                () -> archivedInstant(run.nodes(), clients),
+                time ->
+                    Backups.listArchive(archive).stream().anyMatch(range -> range.contains(time)));
+        run.save(
+            Medium.ARCHIVE,
+            new RestorePoint(
+                new Interval(instant.minus(SKEW), instant.plus(SKEW)),
+                target ->
+                    Backups.restoreArchive(archive, Optional.of(instant), target, progress -> {})));
+      });
     }
 
     /** The archive then also has writes that a restore must leave out. */

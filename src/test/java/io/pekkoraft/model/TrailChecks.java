@@ -107,15 +107,14 @@ record TrailChecks(Nodes nodes, Model model) {
   /** Only a cluster that does not answer may fail a query, and not a rebuild or a deployment. */
   private Trail row(History history) throws Exception {
     Optional<Trail> row =
-        nodes.ask(
-            node -> {
-              try {
-                return await(reader(node).get(history.entity().persistenceId()));
-              } catch (ExecutionException e) {
-                assertThat(e).as("the failure of a query").hasCauseInstanceOf(RaftException.class);
-                throw e;
-              }
-            });
+        nodes.ask(node -> {
+          try {
+            return await(reader(node).get(history.entity().persistenceId()));
+          } catch (ExecutionException e) {
+            assertThat(e).as("the failure of a query").hasCauseInstanceOf(RaftException.class);
+            throw e;
+          }
+        });
     return row.orElse(Trail.EMPTY);
   }
 

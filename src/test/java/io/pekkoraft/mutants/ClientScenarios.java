@@ -37,22 +37,18 @@ final class ClientScenarios {
                     random.nextBoolean() ? 2 : 32,
                     random.nextBoolean() ? 20 : 60,
                     random.nextBoolean() ? 300 : 2000))
-        .run(
-            cluster ->
-                Chaos.run(
-                    cluster,
-                    Duration.ofSeconds(5),
-                    new Registers.Workload().withSessionClients(4)));
+        .run(cluster ->
+            Chaos.run(
+                cluster, Duration.ofSeconds(5), new Registers.Workload().withSessionClients(4)));
   }
 
   /** Clients without a session send commands. No command may take effect twice. */
   static void commandsWithoutSession(long seed) {
     PaperScenarios.registers(seed)
         .settings(elections(Duration.ofMillis(10), 30, 60))
-        .run(
-            cluster ->
-                Chaos.run(
-                    cluster, Duration.ofSeconds(5), new Registers.Workload().withGroupClients(2)));
+        .run(cluster ->
+            Chaos.run(
+                cluster, Duration.ofSeconds(5), new Registers.Workload().withGroupClients(2)));
   }
 
   /** Duplicates of a command arrive after its reply. The command must take effect only once. */
@@ -60,16 +56,15 @@ final class ClientScenarios {
     PaperScenarios.registers(seed)
         .settings(elections(Duration.ofMillis(50), 500, 1000))
         .settings("client { max-in-flight = 2, resend-after = 20 ms }")
-        .run(
-            cluster -> {
-              cluster.awaitLeader();
-              makeNetworkUnreliable(cluster);
-              var client = cluster.newClient();
-              for (var i = 0; i < 40; i++) {
-                client.propose(new Registers.Put("k" + i % 4, "v" + i));
-                runForMillis(cluster, 40);
-              }
-            });
+        .run(cluster -> {
+          cluster.awaitLeader();
+          makeNetworkUnreliable(cluster);
+          var client = cluster.newClient();
+          for (var i = 0; i < 40; i++) {
+            client.propose(new Registers.Put("k" + i % 4, "v" + i));
+            runForMillis(cluster, 40);
+          }
+        });
   }
 
   /**
@@ -80,41 +75,39 @@ final class ClientScenarios {
     PaperScenarios.registers(seed)
         .settings(elections(Duration.ofMillis(50), 500, 1000))
         .settings("sessions.max-sessions = 1")
-        .run(
-            cluster -> {
-              cluster.awaitLeader();
-              var client = cluster.newClient();
-              var rival = cluster.newClient();
-              cluster.network().delayReplies(Duration.ofMillis(100));
-              cluster.network().varyLatency(Duration.ofMillis(10));
-              for (var round = 0; round < 6; round++) {
-                for (var i = 0; i < 5; i++) {
-                  client.propose(new Registers.Put("k" + i, "v" + round));
-                }
-                cluster.await("the commands end", () -> client.pending() == 0);
-                rival.propose(new Registers.Put("other", "v" + round));
-                cluster.await("the rival's command ends", () -> rival.pending() == 0);
-              }
-            });
+        .run(cluster -> {
+          cluster.awaitLeader();
+          var client = cluster.newClient();
+          var rival = cluster.newClient();
+          cluster.network().delayReplies(Duration.ofMillis(100));
+          cluster.network().varyLatency(Duration.ofMillis(10));
+          for (var round = 0; round < 6; round++) {
+            for (var i = 0; i < 5; i++) {
+              client.propose(new Registers.Put("k" + i, "v" + round));
+            }
+            cluster.await("the commands end", () -> client.pending() == 0);
+            rival.propose(new Registers.Put("other", "v" + round));
+            cluster.await("the rival's command ends", () -> rival.pending() == 0);
+          }
+        });
   }
 
   /** A client's read must not return an older state than the client's previous read. */
   static void monotonicReads(long seed) {
     PaperScenarios.registers(seed)
         .settings(elections(Duration.ofMillis(50), 500, 1000))
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              makeNetworkUnreliable(cluster);
-              var client = cluster.newClient();
-              for (var i = 0; i < 100; i++) {
-                cluster.propose(leader, new Registers.Put("k", "v" + i));
-                if (client.pending() == 0) {
-                  client.readInSession(new Registers.Get("k"));
-                }
-                runForMillis(cluster, 20);
-              }
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          makeNetworkUnreliable(cluster);
+          var client = cluster.newClient();
+          for (var i = 0; i < 100; i++) {
+            cluster.propose(leader, new Registers.Put("k", "v" + i));
+            if (client.pending() == 0) {
+              client.readInSession(new Registers.Get("k"));
+            }
+            runForMillis(cluster, 20);
+          }
+        });
   }
 
   /**
@@ -123,44 +116,42 @@ final class ClientScenarios {
    */
   static void readsWithoutLeader(long seed) {
     PaperScenarios.registers(seed)
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              var cutOff = seed % 2 == 0 ? leader : others(cluster, leader).get(0);
-              cluster.propose(leader, new Registers.Put("k", "before"));
-              runForMillis(cluster, 500);
-              var seen = cluster.status(cutOff).orElseThrow().lastApplied();
-              cluster.isolate(cutOff);
-              runForMillis(cluster, 3_000);
-              cluster.propose(cluster.awaitLeader(), new Registers.Put("k", "after"));
-              runForMillis(cluster, 3_000);
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          var cutOff = seed % 2 == 0 ? leader : others(cluster, leader).get(0);
+          cluster.propose(leader, new Registers.Put("k", "before"));
+          runForMillis(cluster, 500);
+          var seen = cluster.status(cutOff).orElseThrow().lastApplied();
+          cluster.isolate(cutOff);
+          runForMillis(cluster, 3_000);
+          cluster.propose(cluster.awaitLeader(), new Registers.Put("k", "after"));
+          runForMillis(cluster, 3_000);
 
-              var get = new Registers.Get("k");
-              var recent = cluster.read(cutOff, get, ReadConsistency.stale(Duration.ofSeconds(1)));
-              var old = cluster.read(cutOff, get, ReadConsistency.stale(Duration.ofHours(1)));
-              var atIndex = cluster.read(cutOff, get, ReadConsistency.atLeast(seen));
-              runForMillis(cluster, 10);
-              assertThat(List.of(recent.outcome(), old.outcome(), atIndex.outcome()))
-                  .containsExactly(Outcome.REFUSED, Outcome.DONE, Outcome.DONE);
-            });
+          var get = new Registers.Get("k");
+          var recent = cluster.read(cutOff, get, ReadConsistency.stale(Duration.ofSeconds(1)));
+          var old = cluster.read(cutOff, get, ReadConsistency.stale(Duration.ofHours(1)));
+          var atIndex = cluster.read(cutOff, get, ReadConsistency.atLeast(seen));
+          runForMillis(cluster, 10);
+          assertThat(List.of(recent.outcome(), old.outcome(), atIndex.outcome()))
+              .containsExactly(Outcome.REFUSED, Outcome.DONE, Outcome.DONE);
+        });
   }
 
   /** A client's reads must include its own writes. */
   static void readsOwnWrites(long seed) {
     PaperScenarios.registers(seed)
         .settings(elections(Duration.ofMillis(50), 500, 1000))
-        .run(
-            cluster -> {
-              cluster.awaitLeader();
-              makeNetworkUnreliable(cluster);
-              var client = cluster.newClient();
-              for (var i = 0; i < 20; i++) {
-                client.propose(new Registers.Put("k", "v" + i));
-                cluster.await("the write ends", () -> client.pending() == 0);
-                client.readInSession(new Registers.Get("k"));
-                cluster.await("the read ends", () -> client.pending() == 0);
-              }
-            });
+        .run(cluster -> {
+          cluster.awaitLeader();
+          makeNetworkUnreliable(cluster);
+          var client = cluster.newClient();
+          for (var i = 0; i < 20; i++) {
+            client.propose(new Registers.Put("k", "v" + i));
+            cluster.await("the write ends", () -> client.pending() == 0);
+            client.readInSession(new Registers.Get("k"));
+            cluster.await("the read ends", () -> client.pending() == 0);
+          }
+        });
   }
 
   /**
@@ -171,18 +162,17 @@ final class ClientScenarios {
   static void evictedSession(long seed) {
     PaperScenarios.registers(seed)
         .settings("sessions.max-sessions = 1")
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              var client = cluster.newClient();
-              client.propose(new Registers.Put("k", "before"));
-              runForMillis(cluster, 100);
-              others(cluster, leader).forEach(follower -> cluster.network().cut(follower, leader));
-              client.propose(new Registers.Put("k", "after"));
-              runForMillis(cluster, 100);
-              cluster.newClient().propose(new Registers.Put("other", "x"));
-              runForMillis(cluster, 1_000);
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          var client = cluster.newClient();
+          client.propose(new Registers.Put("k", "before"));
+          runForMillis(cluster, 100);
+          others(cluster, leader).forEach(follower -> cluster.network().cut(follower, leader));
+          client.propose(new Registers.Put("k", "after"));
+          runForMillis(cluster, 100);
+          cluster.newClient().propose(new Registers.Put("other", "x"));
+          runForMillis(cluster, 1_000);
+        });
   }
 
   /** Delays replies, and loses or duplicates some messages. */

@@ -68,19 +68,16 @@ final class PaperScenarios {
   static void minority(long seed) {
     simulation(5, seed)
         .settings(elections(Duration.ofMillis(5), 15, 30))
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 5);
-              var leader = cluster.awaitLeader();
-              var minority = others(cluster, leader).subList(0, 2);
-              cluster
-                  .network()
-                  .partition(minority, others(cluster, minority.get(0), minority.get(1)));
-              propose(cluster, leader, 1);
-              cluster.network().varyLatency(Duration.ofMillis(1));
-              cluster.network().delayReplies(Duration.ofMillis(10));
-              runForMillis(cluster, 3_000);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 5);
+          var leader = cluster.awaitLeader();
+          var minority = others(cluster, leader).subList(0, 2);
+          cluster.network().partition(minority, others(cluster, minority.get(0), minority.get(1)));
+          propose(cluster, leader, 1);
+          cluster.network().varyLatency(Duration.ofMillis(1));
+          cluster.network().delayReplies(Duration.ofMillis(10));
+          runForMillis(cluster, 3_000);
+        });
   }
 
   /**
@@ -91,14 +88,13 @@ final class PaperScenarios {
   static void pausedLeader(long seed) {
     simulation(3, seed)
         .settings("election-timeout.max = 2 s")
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              cluster.pause(leader, Duration.ofMillis(1_800));
-              runForMillis(cluster, 100);
-              propose(cluster, leader, 3);
-              runForMillis(cluster, 2_500);
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.pause(leader, Duration.ofMillis(1_800));
+          runForMillis(cluster, 100);
+          propose(cluster, leader, 3);
+          runForMillis(cluster, 2_500);
+        });
   }
 
   /**
@@ -153,24 +149,23 @@ final class PaperScenarios {
    */
   static void oldTerm(long seed) {
     simulation(5, seed)
-        .run(
-            cluster -> {
-              var oldLeader = cluster.awaitLeader();
-              var lagging = others(cluster, oldLeader).get(0);
-              cluster.isolate(lagging);
-              cluster.isolate(oldLeader);
-              propose(cluster, oldLeader, 5);
-              cluster.replicate(new Mark("committed"), 3);
-              cluster.heal(lagging);
-              cluster.replicate(new Mark("seen by the late peer"), 4);
-              cluster.crash(lagging);
-              cluster.heal();
-              cluster
-                  .network()
-                  .partition(List.of(oldLeader, lagging), others(cluster, oldLeader, lagging));
-              cluster.start(lagging);
-              runForMillis(cluster, 1_000);
-            });
+        .run(cluster -> {
+          var oldLeader = cluster.awaitLeader();
+          var lagging = others(cluster, oldLeader).get(0);
+          cluster.isolate(lagging);
+          cluster.isolate(oldLeader);
+          propose(cluster, oldLeader, 5);
+          cluster.replicate(new Mark("committed"), 3);
+          cluster.heal(lagging);
+          cluster.replicate(new Mark("seen by the late peer"), 4);
+          cluster.crash(lagging);
+          cluster.heal();
+          cluster
+              .network()
+              .partition(List.of(oldLeader, lagging), others(cluster, oldLeader, lagging));
+          cluster.start(lagging);
+          runForMillis(cluster, 1_000);
+        });
   }
 
   /**
@@ -179,21 +174,20 @@ final class PaperScenarios {
    */
   static void lostTail(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              var isolated = others(cluster, leader, follower).get(0);
-              cluster.isolate(isolated);
-              cluster.disk(leader).stall(Duration.ofSeconds(1));
-              propose(cluster, leader, 1);
-              runForMillis(cluster, 20);
-              cluster.isolate(follower);
-              cluster.restart(leader);
-              cluster.heal(isolated);
-              runForMillis(cluster, 1_000);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          var isolated = others(cluster, leader, follower).get(0);
+          cluster.isolate(isolated);
+          cluster.disk(leader).stall(Duration.ofSeconds(1));
+          propose(cluster, leader, 1);
+          runForMillis(cluster, 20);
+          cluster.isolate(follower);
+          cluster.restart(leader);
+          cluster.heal(isolated);
+          runForMillis(cluster, 1_000);
+        });
   }
 
   /**
@@ -242,15 +236,14 @@ final class PaperScenarios {
   /** An isolated leader answers no linearizable read, because there may be a newer leader (§8). */
   static void isolatedRead(long seed) {
     registers(seed)
-        .run(
-            cluster -> {
-              cluster.replicate(new Registers.Put("k", "before"), 3);
-              var oldLeader = cluster.awaitLeader();
-              cluster.isolate(oldLeader);
-              cluster.replicate(new Registers.Put("k", "after"), 2);
-              cluster.read(oldLeader, new Registers.Get("k"));
-              runForMillis(cluster, 1_000);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Registers.Put("k", "before"), 3);
+          var oldLeader = cluster.awaitLeader();
+          cluster.isolate(oldLeader);
+          cluster.replicate(new Registers.Put("k", "after"), 2);
+          cluster.read(oldLeader, new Registers.Get("k"));
+          runForMillis(cluster, 1_000);
+        });
   }
 
   /** A simulation of three peers that store key-value registers, checked for linearizability. */

@@ -50,17 +50,16 @@ final class Scenarios {
   static void overlappingElections(long seed) {
     simulation(3, seed)
         .settings(elections(Duration.ofMillis(4), 12, 20))
-        .run(
-            cluster -> {
-              var random = new SplittableRandom(seed);
-              cluster.slowDisks(Duration.ofMillis(2));
-              cluster.network().varyLatency(Duration.ofMillis(10));
-              cluster.network().delayReplies(Duration.ofMillis(40));
-              for (var i = 0; i < 60; i++) {
-                runForMillis(cluster, 10 + random.nextInt(60));
-                cluster.restart(PeerId.of("p" + (1 + random.nextInt(3))));
-              }
-            });
+        .run(cluster -> {
+          var random = new SplittableRandom(seed);
+          cluster.slowDisks(Duration.ofMillis(2));
+          cluster.network().varyLatency(Duration.ofMillis(10));
+          cluster.network().delayReplies(Duration.ofMillis(40));
+          for (var i = 0; i < 60; i++) {
+            runForMillis(cluster, 10 + random.nextInt(60));
+            cluster.restart(PeerId.of("p" + (1 + random.nextInt(3))));
+          }
+        });
   }
 
   private static void runChaos(Cluster cluster, Duration duration) {
@@ -80,28 +79,25 @@ final class Scenarios {
   /** Without faults, leader and term stay the same (§5.2). */
   static void withoutFaults(long seed) {
     simulation(3, seed)
-        .run(
-            cluster ->
-                requireSameLeader(
-                    cluster, cluster.awaitLeader(), () -> runForMillis(cluster, 10_000)));
+        .run(cluster ->
+            requireSameLeader(cluster, cluster.awaitLeader(), () -> runForMillis(cluster, 10_000)));
   }
 
   /** A follower that no longer receives its leader's messages must not cause an election. */
   static void oneWayLink(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              requireSameLeader(
-                  cluster,
-                  leader,
-                  () -> {
-                    cluster.network().cut(leader, others(cluster, leader).get(0));
-                    runForMillis(cluster, 3_000);
-                    cluster.heal();
-                    runForMillis(cluster, 1_000);
-                  });
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          requireSameLeader(
+              cluster,
+              leader,
+              () -> {
+                cluster.network().cut(leader, others(cluster, leader).get(0));
+                runForMillis(cluster, 3_000);
+                cluster.heal();
+                runForMillis(cluster, 1_000);
+              });
+        });
   }
 
   /**
@@ -110,48 +106,46 @@ final class Scenarios {
    */
   static void isolatedFollower(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              requireSameLeader(
-                  cluster,
-                  leader,
-                  () -> {
-                    cluster.isolate(follower);
-                    runForMillis(cluster, 3_000);
-                    cluster.heal(follower);
-                    runForMillis(cluster, 1_000);
-                  });
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          requireSameLeader(
+              cluster,
+              leader,
+              () -> {
+                cluster.isolate(follower);
+                runForMillis(cluster, 3_000);
+                cluster.heal(follower);
+                runForMillis(cluster, 1_000);
+              });
+        });
   }
 
   /** Messages are lost for less than an election timeout; then the follower catches up. */
   static void shortOutage(long seed) {
     simulation(3, seed)
         .settings(LOW_LIMITS)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              requireSameLeader(
-                  cluster,
-                  leader,
-                  () -> {
-                    cluster.isolate(follower);
-                    propose(cluster, leader, 10);
-                    runForMillis(cluster, 50);
-                    cluster.heal(follower);
-                    runForMillis(cluster, 1_000);
-                    var applied = cluster.applied(follower).size();
-                    require(
-                        applied == 11,
-                        "a follower isolated for 60 ms must apply 11 commands within 1 s, but it"
-                            + " has applied %d",
-                        applied);
-                  });
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          requireSameLeader(
+              cluster,
+              leader,
+              () -> {
+                cluster.isolate(follower);
+                propose(cluster, leader, 10);
+                runForMillis(cluster, 50);
+                cluster.heal(follower);
+                runForMillis(cluster, 1_000);
+                var applied = cluster.applied(follower).size();
+                require(
+                    applied == 11,
+                    "a follower isolated for 60 ms must apply 11 commands within 1 s, but it"
+                        + " has applied %d",
+                    applied);
+              });
+        });
   }
 
   /**
@@ -160,20 +154,19 @@ final class Scenarios {
    */
   static void replicatingAgain(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              cluster.isolate(follower);
-              propose(cluster, leader, 3);
-              cluster.heal(follower);
-              runForMillis(cluster, 200);
-              require(
-                  cluster.status(leader).orElseThrow().followers().get(follower).state()
-                      == State.REPLICATE,
-                  "the leader must stop probing a follower that has answered");
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          cluster.isolate(follower);
+          propose(cluster, leader, 3);
+          cluster.heal(follower);
+          runForMillis(cluster, 200);
+          require(
+              cluster.status(leader).orElseThrow().followers().get(follower).state()
+                  == State.REPLICATE,
+              "the leader must stop probing a follower that has answered");
+        });
   }
 
   /**
@@ -183,35 +176,33 @@ final class Scenarios {
   static void reorderedMessages(long seed) {
     simulation(3, seed)
         .settings("replication { max-batch-size = 1, max-in-flight-messages = 64 }")
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              cluster.network().varyLatency(Duration.ofMillis(100));
-              cluster.network().delayReplies(Duration.ofMillis(100));
-              var before = cluster.network().messages();
-              propose(cluster, leader, 200);
-              for (var i = 0; i < 10; i++) {
-                runForMillis(cluster, 100);
-                var sent = cluster.network().messages() - before;
-                require(sent < 4_000, "expected fewer than 4000 messages, but %d were sent", sent);
-              }
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.network().varyLatency(Duration.ofMillis(100));
+          cluster.network().delayReplies(Duration.ofMillis(100));
+          var before = cluster.network().messages();
+          propose(cluster, leader, 200);
+          for (var i = 0; i < 10; i++) {
+            runForMillis(cluster, 100);
+            var sent = cluster.network().messages() - before;
+            require(sent < 4_000, "expected fewer than 4000 messages, but %d were sent", sent);
+          }
+        });
   }
 
   /** The followers notice that their leader was restarted, and do not wait for a timeout. */
   static void restartedLeader(long seed) {
     simulation(3, seed)
         .settings("election-timeout { min = 2s, max = 4s }")
-        .run(
-            cluster -> {
-              cluster.startFailureDetectors();
-              cluster.replicate(new Mark("before"), 3);
-              runForMillis(cluster, 200);
-              cluster.restart(cluster.awaitLeader());
-              cluster.await(
-                  "a new leader before an election timeout has passed",
-                  Duration.ofMillis(1500),
-                  () -> cluster.leader().isPresent());
-            });
+        .run(cluster -> {
+          cluster.startFailureDetectors();
+          cluster.replicate(new Mark("before"), 3);
+          runForMillis(cluster, 200);
+          cluster.restart(cluster.awaitLeader());
+          cluster.await(
+              "a new leader before an election timeout has passed",
+              Duration.ofMillis(1500),
+              () -> cluster.leader().isPresent());
+        });
   }
 }

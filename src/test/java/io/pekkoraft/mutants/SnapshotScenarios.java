@@ -67,19 +67,18 @@ final class SnapshotScenarios {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
         .settings("wal.max-write-size = 1")
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var oldLeader = cluster.awaitLeader();
-              cluster.isolate(oldLeader);
-              propose(cluster, oldLeader, 40);
-              for (var i = 0; i < 12; i++) {
-                cluster.replicate(new Mark("committed " + i), 2);
-              }
-              cluster.heal(oldLeader);
-              runForMillis(cluster, 1_000);
-              cluster.replicate(new Mark("after"), 3);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var oldLeader = cluster.awaitLeader();
+          cluster.isolate(oldLeader);
+          propose(cluster, oldLeader, 40);
+          for (var i = 0; i < 12; i++) {
+            cluster.replicate(new Mark("committed " + i), 2);
+          }
+          cluster.heal(oldLeader);
+          runForMillis(cluster, 1_000);
+          cluster.replicate(new Mark("after"), 3);
+        });
   }
 
   /**
@@ -90,23 +89,22 @@ final class SnapshotScenarios {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
         .settings("snapshots { chunk-size = 8, window-size = 8 }")
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              cluster.isolate(follower);
-              propose(cluster, leader, 30);
-              cluster.heal(follower);
-              cluster.network().slow(leader, follower, Duration.ofMillis(10));
-              propose(cluster, leader, 300);
-              var applied = cluster.applied(follower).size();
-              require(
-                  applied > 200,
-                  "a follower must receive the entries after its snapshot, but it has applied"
-                      + " only %d commands",
-                  applied);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          cluster.isolate(follower);
+          propose(cluster, leader, 30);
+          cluster.heal(follower);
+          cluster.network().slow(leader, follower, Duration.ofMillis(10));
+          propose(cluster, leader, 300);
+          var applied = cluster.applied(follower).size();
+          require(
+              applied > 200,
+              "a follower must receive the entries after its snapshot, but it has applied"
+                  + " only %d commands",
+              applied);
+        });
   }
 
   /**
@@ -117,21 +115,20 @@ final class SnapshotScenarios {
     simulation(3, seed)
         .settings("snapshots { min-entries = 50, max-entries = 50, keep-size = 20 KiB }")
         .settings("snapshots { max-size = 500, max-log-size = 500 }")
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              cluster.crash(others(cluster, leader).get(0));
-              var requests = new ArrayList<Request<Integer>>();
-              for (var i = 0; i < 100; i++) {
-                requests.add(cluster.propose(leader, new Mark("x" + i)));
-                runForMillis(cluster, 30);
-              }
-              require(
-                  requests.subList(90, 100).stream()
-                      .anyMatch(request -> request.outcome() == Request.Outcome.DONE),
-                  "a full log must be compacted, so that commands are accepted again");
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          cluster.crash(others(cluster, leader).get(0));
+          var requests = new ArrayList<Request<Integer>>();
+          for (var i = 0; i < 100; i++) {
+            requests.add(cluster.propose(leader, new Mark("x" + i)));
+            runForMillis(cluster, 30);
+          }
+          require(
+              requests.subList(90, 100).stream()
+                  .anyMatch(request -> request.outcome() == Request.Outcome.DONE),
+              "a full log must be compacted, so that commands are accepted again");
+        });
   }
 
   /**
@@ -142,43 +139,41 @@ final class SnapshotScenarios {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
         .settings("snapshots { chunk-size = 16, window-size = 64, resend-after-heartbeats = 1 }")
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              cluster.isolate(follower);
-              propose(cluster, leader, 30);
-              runForMillis(cluster, 300);
-              cluster.slowDisks(Duration.ofMillis(20));
-              cluster.heal(follower);
-              cluster.await(
-                  "a follower installs a snapshot although the disks are slow",
-                  Duration.ofSeconds(20),
-                  () -> cluster.applied(follower).size() > 25);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          cluster.isolate(follower);
+          propose(cluster, leader, 30);
+          runForMillis(cluster, 300);
+          cluster.slowDisks(Duration.ofMillis(20));
+          cluster.heal(follower);
+          cluster.await(
+              "a follower installs a snapshot although the disks are slow",
+              Duration.ofSeconds(20),
+              () -> cluster.applied(follower).size() > 25);
+        });
   }
 
   /** All peers restart from snapshots, and still have the configuration. */
   static void restartedFromSnapshots(long seed) {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
-        .run(
-            cluster -> {
-              for (var i = 0; i < 20; i++) {
-                cluster.replicate(new Mark("x" + i), 3);
-              }
-              var leader = cluster.awaitLeader();
-              restartAll(cluster);
-              for (var i = 0; i < 20; i++) {
-                cluster.replicate(new Mark("y" + i), 3);
-              }
-              cluster.isolate(leader);
-              cluster.replicate(new Mark("z"), 2);
-              cluster.heal();
-              restartAll(cluster);
-              cluster.replicate(new Mark("end"), 3);
-            });
+        .run(cluster -> {
+          for (var i = 0; i < 20; i++) {
+            cluster.replicate(new Mark("x" + i), 3);
+          }
+          var leader = cluster.awaitLeader();
+          restartAll(cluster);
+          for (var i = 0; i < 20; i++) {
+            cluster.replicate(new Mark("y" + i), 3);
+          }
+          cluster.isolate(leader);
+          cluster.replicate(new Mark("z"), 2);
+          cluster.heal();
+          restartAll(cluster);
+          cluster.replicate(new Mark("end"), 3);
+        });
   }
 
   private static void restartAll(Cluster cluster) {

@@ -31,15 +31,14 @@ final class SteppingDownScenarios {
   /** A leader that can send but not receive steps down (thesis §6.2). */
   static void leaderWithoutReplies(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              others(cluster, leader).forEach(other -> cluster.network().cut(other, leader));
-              runForMillis(cluster, 700);
-              require(
-                  cluster.status(leader).map(status -> !status.isLeader()).orElse(false),
-                  "a leader without replies steps down within 700 ms");
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          others(cluster, leader).forEach(other -> cluster.network().cut(other, leader));
+          runForMillis(cluster, 700);
+          require(
+              cluster.status(leader).map(status -> !status.isLeader()).orElse(false),
+              "a leader without replies steps down within 700 ms");
+        });
   }
 
   /**
@@ -47,24 +46,23 @@ final class SteppingDownScenarios {
    */
   static void failedTransfer(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var successor = others(cluster, leader).get(0);
-              cluster.isolate(successor);
-              propose(cluster, leader, 1);
-              requireSameLeader(
-                  cluster,
-                  leader,
-                  () -> {
-                    cluster.admin().transfer(leader, Optional.of(successor));
-                    runForMillis(cluster, 300);
-                    cluster.heal(successor);
-                    runForMillis(cluster, 300);
-                  });
-              cluster.replicate(new Mark("after"), 3);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var successor = others(cluster, leader).get(0);
+          cluster.isolate(successor);
+          propose(cluster, leader, 1);
+          requireSameLeader(
+              cluster,
+              leader,
+              () -> {
+                cluster.admin().transfer(leader, Optional.of(successor));
+                runForMillis(cluster, 300);
+                cluster.heal(successor);
+                runForMillis(cluster, 300);
+              });
+          cluster.replicate(new Mark("after"), 3);
+        });
   }
 
   /**
@@ -73,20 +71,19 @@ final class SteppingDownScenarios {
    */
   static void transfer(long seed) {
     simulation(3, seed)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("before"), 3);
-              var leader = cluster.awaitLeader();
-              var successor = others(cluster, leader).get(0);
-              cluster.isolate(successor);
-              propose(cluster, leader, 5);
-              cluster.heal(successor);
-              cluster.admin().transfer(leader, Optional.of(successor));
-              runForMillis(cluster, 400);
-              require(
-                  cluster.leader().equals(Optional.of(successor)),
-                  "the successor becomes leader at the first attempt");
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("before"), 3);
+          var leader = cluster.awaitLeader();
+          var successor = others(cluster, leader).get(0);
+          cluster.isolate(successor);
+          propose(cluster, leader, 5);
+          cluster.heal(successor);
+          cluster.admin().transfer(leader, Optional.of(successor));
+          runForMillis(cluster, 400);
+          require(
+              cluster.leader().equals(Optional.of(successor)),
+              "the successor becomes leader at the first attempt");
+        });
   }
 
   /**
@@ -96,23 +93,22 @@ final class SteppingDownScenarios {
   static void lateReplies(long seed) {
     registers(seed)
         .settings(elections(Duration.ofMillis(20), 60, 600))
-        .run(
-            cluster -> {
-              var oldLeader = cluster.awaitLeader();
-              var nextLeader = others(cluster, oldLeader).get(0);
-              var follower = others(cluster, oldLeader).get(1);
-              cluster.network().varyLatency(Duration.ofMillis(1));
-              cluster.network().delayReplies(Duration.ofMillis(800));
-              for (var i = 0; i < 30; i++) {
-                cluster.propose(oldLeader, new Registers.Put("k", "sent " + i));
-              }
-              runForMillis(cluster, 5);
-              cluster.network().makeReliable();
-              cluster.network().cut(oldLeader, nextLeader);
-              cluster.network().cut(oldLeader, follower);
-              cluster.network().cut(nextLeader, oldLeader);
-              readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.linearizable());
-            });
+        .run(cluster -> {
+          var oldLeader = cluster.awaitLeader();
+          var nextLeader = others(cluster, oldLeader).get(0);
+          var follower = others(cluster, oldLeader).get(1);
+          cluster.network().varyLatency(Duration.ofMillis(1));
+          cluster.network().delayReplies(Duration.ofMillis(800));
+          for (var i = 0; i < 30; i++) {
+            cluster.propose(oldLeader, new Registers.Put("k", "sent " + i));
+          }
+          runForMillis(cluster, 5);
+          cluster.network().makeReliable();
+          cluster.network().cut(oldLeader, nextLeader);
+          cluster.network().cut(oldLeader, follower);
+          cluster.network().cut(nextLeader, oldLeader);
+          readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.linearizable());
+        });
   }
 
   /**
@@ -121,18 +117,17 @@ final class SteppingDownScenarios {
    */
   static void duplicateReplies(long seed) {
     registers(seed)
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              var follower = others(cluster, leader).get(0);
-              cluster.network().varyLatency(Duration.ofMillis(1));
-              cluster.network().delayReplies(Duration.ofMillis(60));
-              for (var i = 0; i < 40; i++) {
-                awaitReply(cluster, cluster.read(follower, GET, ReadConsistency.follower()));
-                awaitReply(cluster, cluster.propose(leader, new Registers.Put("k", "v" + i)));
-                awaitReply(cluster, cluster.read(follower, GET, ReadConsistency.follower()));
-              }
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          var follower = others(cluster, leader).get(0);
+          cluster.network().varyLatency(Duration.ofMillis(1));
+          cluster.network().delayReplies(Duration.ofMillis(60));
+          for (var i = 0; i < 40; i++) {
+            awaitReply(cluster, cluster.read(follower, GET, ReadConsistency.follower()));
+            awaitReply(cluster, cluster.propose(leader, new Registers.Put("k", "v" + i)));
+            awaitReply(cluster, cluster.read(follower, GET, ReadConsistency.follower()));
+          }
+        });
   }
 
   private static void awaitReply(Cluster cluster, Request<?> request) {
@@ -146,13 +141,12 @@ final class SteppingDownScenarios {
   static void lease(long seed) {
     registers(seed)
         .settings(LEASES + elections(Duration.ofMillis(10), 30, 200))
-        .run(
-            cluster -> {
-              cluster.replicate(new Registers.Put("k", "before"), 3);
-              var oldLeader = cluster.awaitLeader();
-              cluster.isolate(oldLeader);
-              readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
-            });
+        .run(cluster -> {
+          cluster.replicate(new Registers.Put("k", "before"), 3);
+          var oldLeader = cluster.awaitLeader();
+          cluster.isolate(oldLeader);
+          readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
+        });
   }
 
   /**
@@ -163,24 +157,23 @@ final class SteppingDownScenarios {
   static void renewedLease(long seed) {
     registers(seed)
         .settings(LEASES + elections(Duration.ofMillis(10), 30, 60))
-        .run(
-            cluster -> {
-              cluster.replicate(new Registers.Put("k", "before"), 3);
-              var random = cluster.random();
-              for (var i = 0; i < 20; i++) {
-                var oldLeader = cluster.awaitLeader();
-                var follower = others(cluster, oldLeader).get(0);
-                var nextLeader = others(cluster, oldLeader).get(1);
-                cluster.network().cut(oldLeader, nextLeader);
-                cluster.network().cut(nextLeader, oldLeader);
-                cluster.network().cut(oldLeader, follower);
-                runForMillis(cluster, 31 + random.nextInt(8));
-                cluster.disk(nextLeader).stall(Duration.ofMillis(5 + random.nextInt(15)));
-                cluster.network().heal(oldLeader, follower);
-                readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
-                cluster.heal();
-              }
-            });
+        .run(cluster -> {
+          cluster.replicate(new Registers.Put("k", "before"), 3);
+          var random = cluster.random();
+          for (var i = 0; i < 20; i++) {
+            var oldLeader = cluster.awaitLeader();
+            var follower = others(cluster, oldLeader).get(0);
+            var nextLeader = others(cluster, oldLeader).get(1);
+            cluster.network().cut(oldLeader, nextLeader);
+            cluster.network().cut(nextLeader, oldLeader);
+            cluster.network().cut(oldLeader, follower);
+            runForMillis(cluster, 31 + random.nextInt(8));
+            cluster.disk(nextLeader).stall(Duration.ofMillis(5 + random.nextInt(15)));
+            cluster.network().heal(oldLeader, follower);
+            readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
+            cluster.heal();
+          }
+        });
   }
 
   /**
@@ -190,15 +183,14 @@ final class SteppingDownScenarios {
   static void leaseDuringTransfer(long seed) {
     registers(seed)
         .settings(LEASES + elections(Duration.ofMillis(10), 30, 200))
-        .run(
-            cluster -> {
-              cluster.replicate(new Registers.Put("k", "before"), 3);
-              var oldLeader = cluster.awaitLeader();
-              runForMillis(cluster, 50);
-              others(cluster, oldLeader).forEach(other -> cluster.network().cut(other, oldLeader));
-              cluster.admin().transfer(oldLeader, Optional.of(others(cluster, oldLeader).get(0)));
-              readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
-            });
+        .run(cluster -> {
+          cluster.replicate(new Registers.Put("k", "before"), 3);
+          var oldLeader = cluster.awaitLeader();
+          runForMillis(cluster, 50);
+          others(cluster, oldLeader).forEach(other -> cluster.network().cut(other, oldLeader));
+          cluster.admin().transfer(oldLeader, Optional.of(others(cluster, oldLeader).get(0)));
+          readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
+        });
   }
 
   /**

@@ -103,9 +103,8 @@ class DocumentsTest {
     var alerts = Stream.of(Files.readString(AlertsTest.RULES).split("- alert: ")).skip(1);
     assertThat(alerts)
         .isNotEmpty()
-        .allSatisfy(
-            alert ->
-                assertThat(captures("runbook_url: (\\S+)", alert)).singleElement().isIn(sections));
+        .allSatisfy(alert ->
+            assertThat(captures("runbook_url: (\\S+)", alert)).singleElement().isIn(sections));
   }
 
   private static boolean mayNeedAction(Class<?> event) {

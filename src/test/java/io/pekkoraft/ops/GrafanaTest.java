@@ -65,10 +65,9 @@ class GrafanaTest {
               .flatMap(query -> METRIC.matcher(query).results().map(found -> found.group()))
               .collect(Collectors.toCollection(TreeSet::new));
       assertThat(used).hasSizeGreaterThan(15);
-      node.eventually(
-          () ->
-              assertThat(node.samples().stream().map(Sample::name).collect(Collectors.toSet()))
-                  .containsAll(used));
+      node.eventually(() ->
+          assertThat(node.samples().stream().map(Sample::name).collect(Collectors.toSet()))
+              .containsAll(used));
       var labels = labels(node.samples());
       for (var query : queries()) {
         assertThat(LABEL_NAME.matcher(query).results().map(found -> found.group(1)).toList())

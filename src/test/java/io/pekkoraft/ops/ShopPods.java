@@ -136,11 +136,10 @@ final class ShopPods implements AutoCloseable {
   Future<Void> startPreStop(int pod) throws Exception {
     scaleRequests.set(0);
     var hook =
-        new FutureTask<Void>(
-            () -> {
-              runPreStop(pod);
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          runPreStop(pod);
+          return null;
+        });
     new Thread(hook).start();
     awaitUntil(() -> hook.isDone() || scaleRequests.get() > 2);
     return hook;
@@ -196,10 +195,9 @@ final class ShopPods implements AutoCloseable {
   }
 
   void awaitReplicas(String podName) throws Exception {
-    awaitUntil(
-        () ->
-            placement().dataDirs().stream()
-                .anyMatch(store -> store.node().equals(podName) && store.replicas() > 0));
+    awaitUntil(() ->
+        placement().dataDirs().stream()
+            .anyMatch(store -> store.node().equals(podName) && store.replicas() > 0));
   }
 
   void awaitRemovalFromPlacement(String podName) throws Exception {

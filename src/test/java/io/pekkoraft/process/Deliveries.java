@@ -232,10 +232,9 @@ final class Deliveries implements AutoCloseable {
           return IntStream.range(0, known.length)
               .filter(product -> view.path("" + product).asLong() != known[product])
               .limit(10)
-              .mapToObj(
-                  product ->
-                      "%d has %d units, and %s in the view"
-                          .formatted(product, known[product], view.get("" + product)))
+              .mapToObj(product ->
+                  "%d has %d units, and %s in the view"
+                      .formatted(product, known[product], view.get("" + product)))
               .toList();
         },
         List::isEmpty);

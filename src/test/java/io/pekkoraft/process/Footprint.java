@@ -86,10 +86,9 @@ record Footprint(
   long nanosSince(Footprint earlier, String prefix) {
     return threads.entrySet().stream()
         .filter(thread -> thread.getValue().name().startsWith(prefix))
-        .mapToLong(
-            thread ->
-                thread.getValue().nanos()
-                    - earlier.threads.getOrDefault(thread.getKey(), new Task("", 0)).nanos())
+        .mapToLong(thread ->
+            thread.getValue().nanos()
+                - earlier.threads.getOrDefault(thread.getKey(), new Task("", 0)).nanos())
         .filter(nanos -> nanos > 0)
         .sum();
   }

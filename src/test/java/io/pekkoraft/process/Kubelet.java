@@ -59,15 +59,14 @@ final class Kubelet {
   /** A failure ends the JVM, and with it the test. */
   private static void inBackground(Executable task) {
     var thread =
-        new Thread(
-            () -> {
-              try {
-                task.execute();
-              } catch (Throwable failure) {
-                failure.printStackTrace();
-                System.exit(1);
-              }
-            });
+        new Thread(() -> {
+          try {
+            task.execute();
+          } catch (Throwable failure) {
+            failure.printStackTrace();
+            System.exit(1);
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }

@@ -266,13 +266,12 @@ final class ShopCluster implements AutoCloseable {
   /** Lets the present situation last, and requires that no node ends by itself meanwhile. */
   void runFor(Duration duration) throws Exception {
     var began = System.nanoTime();
-    awaitUntil(
-        () -> {
-          for (var node : nodes.values()) {
-            node.checkExit();
-          }
-          return System.nanoTime() - began >= duration.toNanos();
-        });
+    awaitUntil(() -> {
+      for (var node : nodes.values()) {
+        node.checkExit();
+      }
+      return System.nanoTime() - began >= duration.toNanos();
+    });
   }
 
   /** Like {@link #report}, but only after 20 s without a report. */

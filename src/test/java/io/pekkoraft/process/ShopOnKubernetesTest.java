@@ -65,20 +65,19 @@ class ShopOnKubernetesTest {
 
     void rolloutWithLostVolume() throws Exception {
       var stopped = new CopyOnWriteArrayList<String>();
-      kubelet.terminateBy(
-          container -> {
-            // The answer is also "no" for a moment while a leader moves to the last pod.
-            assertThat(container.admin("/raft/may-stop"))
-                .as("readiness has held the rollout, without the hook")
-                .contains("mayStop")
-                .doesNotContain("does not answer", "is catching up");
-            container.terminate();
-            if (container.name().equals("shop-1")) {
-              Host.shell("rm -r %s/data/data-shop-1", cluster.directory());
-            }
-            load.awaitSales(); // Each group has a quorum without the pod.
-            stopped.add(container.name());
-          });
+      kubelet.terminateBy(container -> {
+        // The answer is also "no" for a moment while a leader moves to the last pod.
+        assertThat(container.admin("/raft/may-stop"))
+            .as("readiness has held the rollout, without the hook")
+            .contains("mayStop")
+            .doesNotContain("does not answer", "is catching up");
+        container.terminate();
+        if (container.name().equals("shop-1")) {
+          Host.shell("rm -r %s/data/data-shop-1", cluster.directory());
+        }
+        load.awaitSales(); // Each group has a quorum without the pod.
+        stopped.add(container.name());
+      });
       kubernetes.kubectl("rollout restart statefulset/shop");
       awaitRollout("statefulset/shop");
       assertThat(stopped).containsExactly("shop-2", "shop-1", "shop-0");

@@ -176,11 +176,10 @@ class WithoutJournalTest {
   }
 
   private void awaitFullyReplicated() throws Exception {
-    await(
-        () ->
-            Shell.run("ctl", "status", "-e", nodes.get(0).endpoint())
-                .out()
-                .contains("All groups are available and fully replicated."));
+    await(() ->
+        Shell.run("ctl", "status", "-e", nodes.get(0).endpoint())
+            .out()
+            .contains("All groups are available and fully replicated."));
   }
 
   private void awaitJobsOf(List<SchedulerProcess> workers) throws Exception {

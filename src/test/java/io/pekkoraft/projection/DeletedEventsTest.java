@@ -417,11 +417,9 @@ class DeletedEventsTest {
     var first = ask(TestEvents.replay(entity, 1)).offsets().get(0);
     deleteAndSweep(1);
 
-    startView(
-        source ->
-            RaftProjection.withInitialOffset(
-                source,
-                () -> CompletableFuture.completedStage(Optional.of(Offset.sequence(first)))));
+    startView(source ->
+        RaftProjection.withInitialOffset(
+            source, () -> CompletableFuture.completedStage(Optional.of(Offset.sequence(first)))));
 
     awaitRow("b");
     // The status calls any view with an initial offset incomplete.

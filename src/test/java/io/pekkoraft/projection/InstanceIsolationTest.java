@@ -77,11 +77,10 @@ class InstanceIsolationTest extends ProjectionFixture {
                 ProjectionId.of(name, "" + key),
                 new Numbers(1),
                 () ->
-                    Handler.fromFunction(
-                        number -> {
-                          server.acquireUninterruptibly();
-                          return completedFuture(Done.done());
-                        })));
+                    Handler.fromFunction(number -> {
+                      server.acquireUninterruptibly();
+                      return completedFuture(Done.done());
+                    })));
         spawn(
             RaftProjection.exactlyOnce(
                 ProjectionId.of(mail.name(), "" + key),
@@ -156,9 +155,8 @@ class InstanceIsolationTest extends ProjectionFixture {
     public CompletionStage<Source<Long, NotUsed>> source(
         Supplier<CompletionStage<Optional<Long>>> offset) {
       return at("open", super.source(offset))
-          .thenCompose(
-              numbers ->
-                  later(numbers.map(it -> at("source", it)).async().map(it -> at("map", it))));
+          .thenCompose(numbers ->
+              later(numbers.map(it -> at("source", it)).async().map(it -> at("map", it))));
     }
 
     @Override
@@ -245,11 +243,10 @@ class InstanceIsolationTest extends ProjectionFixture {
             id,
             new Numbers(1),
             () ->
-                Handler.fromFunction(
-                    number ->
-                        isBroken.get()
-                            ? CompletableFuture.failedStage(new IllegalStateException("ann@home"))
-                            : completedFuture(Done.done()))));
+                Handler.fromFunction(number ->
+                    isBroken.get()
+                        ? CompletableFuture.failedStage(new IllegalStateException("ann@home"))
+                        : completedFuture(Done.done()))));
 
     var problem = awaitValue(this::problems, found -> !found.isEmpty()).get(0);
     assertThat(problem.description()).contains(name, "instance 1").doesNotContain("ann@home");

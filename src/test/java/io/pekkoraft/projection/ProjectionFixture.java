@@ -112,15 +112,13 @@ abstract class ProjectionFixture {
     var offsets = new TreeMap<String, Object>();
     await(stored.state(Optional.empty()))
         .offsets()
-        .forEach(
-            offset ->
-                offset
-                    .value()
-                    .ifPresent(
-                        value ->
-                            offsets.put(
-                                offset.key(),
-                                CompletionStages.await(PluginStore.get(system).decode(value)))));
+        .forEach(offset ->
+            offset
+                .value()
+                .ifPresent(value ->
+                    offsets.put(
+                        offset.key(),
+                        CompletionStages.await(PluginStore.get(system).decode(value)))));
     return offsets;
   }
 

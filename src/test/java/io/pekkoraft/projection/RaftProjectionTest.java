@@ -73,14 +73,13 @@ class RaftProjectionTest extends ProjectionFixture {
   }
 
   private <E> Handler<E> failingIf(Predicate<E> fails) {
-    return Handler.fromFunction(
-        envelope -> {
-          if (fails.test(envelope)) {
-            throw new IllegalStateException("Bad envelope");
-          }
-          seen.addAll(envelope instanceof List<?> group ? group : List.of(envelope));
-          return completedFuture(Done.done());
-        });
+    return Handler.fromFunction(envelope -> {
+      if (fails.test(envelope)) {
+        throw new IllegalStateException("Bad envelope");
+      }
+      seen.addAll(envelope instanceof List<?> group ? group : List.of(envelope));
+      return completedFuture(Done.done());
+    });
   }
 
   /**
@@ -314,14 +313,13 @@ class RaftProjectionTest extends ProjectionFixture {
             .withRestartBackoff(LONG, LONG, 0));
     awaitReport(report -> report.lastFailure().isPresent());
     // Pekko drops a request until the behavior's subscription has reached its topic.
-    awaitUntil(
-        () ->
-            await(
-                management
-                    .isPaused(id)
-                    .thenApply(it -> true)
-                    .toCompletableFuture()
-                    .completeOnTimeout(false, 1, TimeUnit.SECONDS)));
+    awaitUntil(() ->
+        await(
+            management
+                .isPaused(id)
+                .thenApply(it -> true)
+                .toCompletableFuture()
+                .completeOnTimeout(false, 1, TimeUnit.SECONDS)));
     assertThat(await(management.<Long>getOffset(id))).contains(1L);
 
     await(management.updateOffset(id, 2L));
@@ -509,11 +507,10 @@ class RaftProjectionTest extends ProjectionFixture {
               Supplier<CompletionStage<Optional<Object>>> offset) {
             return offset
                 .get()
-                .thenApply(
-                    any ->
-                        readOffset.complete(offset)
-                            ? Source.completionStage(delivery)
-                            : Source.empty());
+                .thenApply(any ->
+                    readOffset.complete(offset)
+                        ? Source.completionStage(delivery)
+                        : Source.empty());
           }
         };
     spawn(RaftProjection.atMostOnce(id, slow, this::recording));
@@ -587,11 +584,10 @@ class RaftProjectionTest extends ProjectionFixture {
     Supplier<Handler<Long>> handler =
         () ->
             new ActorHandler<Long, Long>(
-                Behaviors.receiveMessage(
-                    number -> {
-                      seen.add(number);
-                      return Behaviors.same();
-                    })) {
+                Behaviors.receiveMessage(number -> {
+                  seen.add(number);
+                  return Behaviors.same();
+                })) {
               @Override
               public CompletionStage<Done> process(ActorRef<Long> actor, Long number) {
                 actor.tell(number);

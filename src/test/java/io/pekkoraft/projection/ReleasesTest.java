@@ -147,9 +147,8 @@ class ReleasesTest extends ProjectionFixture {
             ++orders, 0, "w", await(store.encode("order")), "", Optional.empty(), Set.of());
     var appends =
         IntStream.range(0, CUSTOMERS)
-            .mapToObj(
-                it ->
-                    store.ask(new Append(name + "|" + it, orders - 1, List.of(event), List.of())));
+            .mapToObj(it ->
+                store.ask(new Append(name + "|" + it, orders - 1, List.of(event), List.of())));
     await(CompletionStages.all(appends.toList()));
   }
 
@@ -171,11 +170,10 @@ class ReleasesTest extends ProjectionFixture {
   private void queryOnAllNodes() {
     deployed
         .values()
-        .forEach(
-            release ->
-                assertThat(read(release))
-                    .hasSize(CUSTOMERS)
-                    .allMatch(row -> release.field().apply(row) != null));
+        .forEach(release ->
+            assertThat(read(release))
+                .hasSize(CUSTOMERS)
+                .allMatch(row -> release.field().apply(row) != null));
   }
 
   private void start(Release release) throws Exception {

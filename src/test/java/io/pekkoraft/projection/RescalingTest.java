@@ -94,11 +94,10 @@ class RescalingTest extends ProjectionFixture {
         id,
         source,
         () ->
-            Handler.fromFunction(
-                envelope -> {
-                  published.add(eventOf.apply(envelope));
-                  return CompletableFuture.completedStage(Done.done());
-                }));
+            Handler.fromFunction(envelope -> {
+              published.add(eventOf.apply(envelope));
+              return CompletableFuture.completedStage(Done.done());
+            }));
   }
 
   private Projection<?> publisher(int minSlice, int maxSlice) {

@@ -265,11 +265,10 @@ class SeveralTypesTest extends ProjectionFixture {
     var published = new CopyOnWriteArrayList<String>();
     Supplier<Handler<EventEnvelope<String>>> handler =
         () ->
-            Handler.fromFunction(
-                it -> {
-                  published.add(it.event());
-                  return CompletableFuture.completedStage(Done.done());
-                });
+            Handler.fromFunction(it -> {
+              published.add(it.event());
+              return CompletableFuture.completedStage(Done.done());
+            });
     write("OC");
     spawn(RaftProjection.atLeastOnce(id, source("C", 0, 1023), handler));
     awaitValue(this::offsets, it -> !it.isEmpty());
@@ -351,10 +350,9 @@ class SeveralTypesTest extends ProjectionFixture {
   @DisplayName("a sorted merge keeps working, also after a restart")
   void sortedMerge() throws Exception {
     var sorted =
-        combining(
-            (customers, orders) ->
-                customers.mergeSorted(
-                    orders, (one, other) -> Long.compare(numberOf(one), numberOf(other))));
+        combining((customers, orders) ->
+            customers.mergeSorted(
+                orders, (one, other) -> Long.compare(numberOf(one), numberOf(other))));
     for (var round = 0; round < 2; round++) {
       write("COCO");
       spawn(sorted);

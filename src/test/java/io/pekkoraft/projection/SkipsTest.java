@@ -77,11 +77,10 @@ class SkipsTest extends ProjectionFixture {
   private CompletionStage<Done> skip(String offset) {
     return admin()
         .skip(name, "1", offset)
-        .exceptionallyCompose(
-            failure ->
-                failure.toString().contains("again within")
-                    ? skip(offset)
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            failure.toString().contains("again within")
+                ? skip(offset)
+                : CompletableFuture.failedStage(failure));
   }
 
   private View<Long> counts() {
@@ -153,14 +152,13 @@ class SkipsTest extends ProjectionFixture {
   }
 
   private <T> Handler<T> failingIf(Predicate<T> fails) {
-    return Handler.fromFunction(
-        argument -> {
-          if (fails.test(argument)) {
-            return CompletableFuture.failedFuture(new IOException("Bad envelope"));
-          }
-          seen.add(argument);
-          return CompletableFuture.completedFuture(Done.done());
-        });
+    return Handler.fromFunction(argument -> {
+      if (fails.test(argument)) {
+        return CompletableFuture.failedFuture(new IOException("Bad envelope"));
+      }
+      seen.add(argument);
+      return CompletableFuture.completedFuture(Done.done());
+    });
   }
 
   private String awaitFailingOffset() throws Exception {

@@ -74,11 +74,10 @@ class UnfitSourcesTest extends ProjectionFixture {
   }
 
   private <T> Handler<T> recording() {
-    return Handler.fromFunction(
-        it -> {
-          seen.add(it.toString());
-          return completedStage(Done.done());
-        });
+    return Handler.fromFunction(it -> {
+      seen.add(it.toString());
+      return completedStage(Done.done());
+    });
   }
 
   private Projection<String> view(SourceProvider<Object, String> source) {

@@ -120,16 +120,13 @@ class ViewTest extends ProjectionFixture {
 
     var view = View.of(name, Item.class).withIndex(TEXT).withIndex(NUMBER).withIndex(TIME);
     var changes =
-        Stream.generate(
-                () ->
-                    Map.entry(
-                        anyText(),
-                        Optional.of(
-                                new Item(
-                                    random.nextInt(9) == 0 ? null : anyText(),
-                                    anyNumber(),
-                                    anyTime()))
-                            .filter(it -> random.nextInt(5) > 0)))
+        Stream.generate(() ->
+                Map.entry(
+                    anyText(),
+                    Optional.of(
+                            new Item(
+                                random.nextInt(9) == 0 ? null : anyText(), anyNumber(), anyTime()))
+                        .filter(it -> random.nextInt(5) > 0)))
             .limit(3000)
             .toList();
     var model = new TreeMap<String, Item>(BY_CODE_POINTS);

@@ -144,11 +144,10 @@ class WaitingReadTest extends ProjectionFixture {
   @Test
   @DisplayName("the offset passes a dropped event after an outage, without a further write")
   void filterAfterOutage() throws Exception {
-    start(
-        events ->
-            Set.of(2, 3, 4).contains(openings.get())
-                ? Source.failed(new Overloaded("The store is busy."))
-                : events.filter(it -> false));
+    start(events ->
+        Set.of(2, 3, 4).contains(openings.get())
+            ? Source.failed(new Overloaded("The store is busy."))
+            : events.filter(it -> false));
     write(1);
 
     await(reader().awaitEvent(name, 1, PATIENT));
@@ -187,11 +186,10 @@ class WaitingReadTest extends ProjectionFixture {
     var gate = new CompletableFuture<Done>();
     // The second opening is a trial. It ends by itself, which proves nothing, and so a third
     // follows.
-    start(
-        events ->
-            openings.get() == 2
-                ? Source.empty()
-                : events.mapAsync(4, it -> gate.thenApply(open -> it)));
+    start(events ->
+        openings.get() == 2
+            ? Source.empty()
+            : events.mapAsync(4, it -> gate.thenApply(open -> it)));
     write(1);
     awaitValue(openings::get, count -> count >= 2);
     write(2);
@@ -199,11 +197,10 @@ class WaitingReadTest extends ProjectionFixture {
 
     assertThat(lag().orElseThrow()).isPositive();
     assertThatThrownBy(() -> await(reader().awaitEvent(name, 1, Duration.ofMillis(200))))
-        .satisfies(
-            failure ->
-                assertThat(failure instanceof TimeoutException ? failure : failure.getCause())
-                    .isInstanceOf(TimeoutException.class)
-                    .hasMessageContaining("event 1 of " + name));
+        .satisfies(failure ->
+            assertThat(failure instanceof TimeoutException ? failure : failure.getCause())
+                .isInstanceOf(TimeoutException.class)
+                .hasMessageContaining("event 1 of " + name));
 
     gate.complete(Done.done());
     await(reader().awaitEvent(name, 2, PATIENT));

@@ -62,12 +62,9 @@ final class Activation {
     this.member = host.cluster();
     this.before = entity.history.known();
     var name = "entity-" + load.nextNumber();
-    process.execute(
-        () ->
-            parent.complete(
-                process
-                    .system()
-                    .systemActorOf(Behaviors.setup(this::supervise), name, Props.empty())));
+    process.execute(() ->
+        parent.complete(
+            process.system().systemActorOf(Behaviors.setup(this::supervise), name, Props.empty())));
   }
 
   /** Stands in for a shard: starts the actor, forwards its commands, and learns why it stops. */
@@ -89,11 +86,10 @@ final class Activation {
               context.stop(actor);
               return Behaviors.same();
             })
-        .onAnyMessage(
-            command -> {
-              actor.tell(command);
-              return Behaviors.same();
-            })
+        .onAnyMessage(command -> {
+          actor.tell(command);
+          return Behaviors.same();
+        })
         .onSignal(
             Terminated.class,
             signal -> {

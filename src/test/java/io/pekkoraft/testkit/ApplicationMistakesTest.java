@@ -58,12 +58,11 @@ class ApplicationMistakesTest {
 
   private static void assertNotSerializable(Object result, List<Consumer<Cluster>> requests) {
     assertThat(requests)
-        .allSatisfy(
-            request ->
-                assertThatThrownBy(
-                        () -> Simulation.of(() -> new ConstantResultMachine(result)).run(request))
-                    .hasMessageContaining("failed: " + Unserializable.class.getName())
-                    .hasMessageContaining("implements CborSerializable"));
+        .allSatisfy(request ->
+            assertThatThrownBy(
+                    () -> Simulation.of(() -> new ConstantResultMachine(result)).run(request))
+                .hasMessageContaining("failed: " + Unserializable.class.getName())
+                .hasMessageContaining("implements CborSerializable"));
   }
 
   @Test
@@ -97,15 +96,13 @@ class ApplicationMistakesTest {
   @DisplayName("a command or result that serialization changes fails the run")
   void changedValue() {
     var change = "Untyped.content changes from Long to Integer";
-    assertThatThrownBy(
-            () ->
-                Simulation.of(() -> new ConstantResultMachine(0))
-                    .run(cluster -> cluster.replicate(new Untyped(5L), 3)))
+    assertThatThrownBy(() ->
+            Simulation.of(() -> new ConstantResultMachine(0))
+                .run(cluster -> cluster.replicate(new Untyped(5L), 3)))
         .hasMessageContaining(change);
-    assertThatThrownBy(
-            () ->
-                Simulation.of(() -> new ConstantResultMachine(new Untyped(5L)))
-                    .run(cluster -> cluster.replicate(new Mark("x"), 3)))
+    assertThatThrownBy(() ->
+            Simulation.of(() -> new ConstantResultMachine(new Untyped(5L)))
+                .run(cluster -> cluster.replicate(new Mark("x"), 3)))
         .hasMessageContaining(change);
   }
 
@@ -162,11 +159,10 @@ class ApplicationMistakesTest {
       assertThatThrownBy(
               () ->
                   Simulation.of(() -> new ThrowingMachine(error, false))
-                      .run(
-                          cluster -> {
-                            cluster.propose(cluster.awaitLeader(), new Mark("x"));
-                            cluster.runFor(Duration.ofSeconds(1));
-                          }),
+                      .run(cluster -> {
+                        cluster.propose(cluster.awaitLeader(), new Mark("x"));
+                        cluster.runFor(Duration.ofSeconds(1));
+                      }),
               error.toString())
           .hasMessageMatching("(?s)Seed \\d+ failed: p\\d can't apply the entry.*on purpose.*");
     }

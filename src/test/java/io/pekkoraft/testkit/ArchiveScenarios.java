@@ -122,11 +122,10 @@ public final class ArchiveScenarios {
     var caller = World.currentNode();
     hosts.running().stream()
         .filter(host -> host.process() == caller)
-        .forEach(
-            host ->
-                hosts.later(
-                    Duration.ZERO,
-                    () -> hosts.faults().inject(Fault.POWER_LOSS, host, Duration.ofSeconds(1))));
+        .forEach(host ->
+            hosts.later(
+                Duration.ZERO,
+                () -> hosts.faults().inject(Fault.POWER_LOSS, host, Duration.ofSeconds(1))));
     return true;
   }
 

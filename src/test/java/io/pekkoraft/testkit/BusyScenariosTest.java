@@ -82,56 +82,52 @@ class BusyScenariosTest {
       "a peer handles no messages while it is busy, and handles the queued ones afterwards")
   void busy() {
     simulation()
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              var other = cluster.others(leader).get(0);
-              cluster.busy(other, Duration.ofMillis(100));
-              cluster.replicate(new Mark("x"), 2);
-              assertThat(cluster.status(other)).isEmpty();
-              assertThat(cluster.applied(other)).isEmpty();
-              cluster.runFor(Duration.ofMillis(160));
-              assertThat(cluster.applied(other)).containsExactly(new Mark("x"));
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          var other = cluster.others(leader).get(0);
+          cluster.busy(other, Duration.ofMillis(100));
+          cluster.replicate(new Mark("x"), 2);
+          assertThat(cluster.status(other)).isEmpty();
+          assertThat(cluster.applied(other)).isEmpty();
+          cluster.runFor(Duration.ofMillis(160));
+          assertThat(cluster.applied(other)).containsExactly(new Mark("x"));
+        });
   }
 
   @Test
   @DisplayName("a peer does not answer while it executes a slow command handler")
   void slowHandler() {
     simulation()
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              cluster.slowHandler(leader, Duration.ofMillis(80));
-              var write = cluster.propose(leader, new Mark("x"));
-              cluster.await(
-                  "the slow command is applied", () -> !cluster.applied(leader).isEmpty());
-              assertThat(cluster.status(leader)).isEmpty();
-              cluster.runFor(Duration.ofMillis(70));
-              assertThat(cluster.status(leader)).isEmpty();
-              cluster.runFor(Duration.ofMillis(15));
-              assertThat(cluster.status(leader)).isPresent();
-              assertThat(write.outcome()).isEqualTo(Request.Outcome.DONE);
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.slowHandler(leader, Duration.ofMillis(80));
+          var write = cluster.propose(leader, new Mark("x"));
+          cluster.await("the slow command is applied", () -> !cluster.applied(leader).isEmpty());
+          assertThat(cluster.status(leader)).isEmpty();
+          cluster.runFor(Duration.ofMillis(70));
+          assertThat(cluster.status(leader)).isEmpty();
+          cluster.runFor(Duration.ofMillis(15));
+          assertThat(cluster.status(leader)).isPresent();
+          assertThat(write.outcome()).isEqualTo(Request.Outcome.DONE);
+        });
   }
 
   @Test
   @DisplayName("changed settings of a peer take effect at its next start")
   void settings() {
     simulation()
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              cluster.settings(leader, "election-timeout { min = 2 s, max = 4 s }");
-              cluster.restart(leader);
-              cluster.others(leader).forEach(cluster::crash);
-              cluster.runFor(Duration.ofMillis(1900));
-              assertThat(cluster.status(leader).map(RaftStatus::role))
-                  .isEqualTo(Optional.of(RaftStatus.Role.FOLLOWER));
-              cluster.runFor(Duration.ofMillis(2200));
-              assertThat(cluster.status(leader).map(RaftStatus::role))
-                  .isEqualTo(Optional.of(RaftStatus.Role.PRE_CANDIDATE));
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.settings(leader, "election-timeout { min = 2 s, max = 4 s }");
+          cluster.restart(leader);
+          cluster.others(leader).forEach(cluster::crash);
+          cluster.runFor(Duration.ofMillis(1900));
+          assertThat(cluster.status(leader).map(RaftStatus::role))
+              .isEqualTo(Optional.of(RaftStatus.Role.FOLLOWER));
+          cluster.runFor(Duration.ofMillis(2200));
+          assertThat(cluster.status(leader).map(RaftStatus::role))
+              .isEqualTo(Optional.of(RaftStatus.Role.PRE_CANDIDATE));
+        });
   }
 
   @Test

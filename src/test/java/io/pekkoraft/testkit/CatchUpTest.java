@@ -58,11 +58,10 @@ class CatchUpTest {
                           id -> assertThat(cluster.disk(id).journalBytes()).isLessThan(5000));
                 });
     assertThat(runs)
-        .allSatisfy(
-            run ->
-                assertThat(run.coverage().of(Coverage.Kind.SNAPSHOT))
-                    .containsKey("entries sent from the journal")
-                    .doesNotContainKey("sent"));
+        .allSatisfy(run ->
+            assertThat(run.coverage().of(Coverage.Kind.SNAPSHOT))
+                .containsKey("entries sent from the journal")
+                .doesNotContainKey("sent"));
   }
 
   @Test

@@ -50,14 +50,13 @@ class ChaosTest {
         .settings(Chaos.settings(seed))
         .settings("leadership.quorum-first = " + (seed % 3 == 0))
         .checkHistory(RegisterOrder::requireLinearizable)
-        .run(
-            cluster ->
-                Chaos.run(
-                    cluster,
-                    DURATION,
-                    new Registers.Workload()
-                        .withSessionClients((int) (seed % 4))
-                        .withGroupClients((int) (seed % 5 % 2))));
+        .run(cluster ->
+            Chaos.run(
+                cluster,
+                DURATION,
+                new Registers.Workload()
+                    .withSessionClients((int) (seed % 4))
+                    .withGroupClients((int) (seed % 5 % 2))));
   }
 
   private void runSeed(long seed) {

@@ -204,15 +204,13 @@ final class CustomerEvents {
       var host = hosts.anyOf(hosts.running());
       host.ask(append)
           .thenRun(onStored)
-          .exceptionallyCompose(
-              failure ->
-                  host.ask(new Describe(append.persistenceId()))
-                      .thenAccept(
-                          summary -> {
-                            if (summary.highestSequenceNr() > append.expectedSequenceNr()) {
-                              onStored.run();
-                            }
-                          }));
+          .exceptionallyCompose(failure ->
+              host.ask(new Describe(append.persistenceId()))
+                  .thenAccept(summary -> {
+                    if (summary.highestSequenceNr() > append.expectedSequenceNr()) {
+                      onStored.run();
+                    }
+                  }));
     }
     hosts.later(RETRY_INTERVAL, () -> keepSending(append, onStored, stored));
   }

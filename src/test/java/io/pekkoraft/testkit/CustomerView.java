@@ -212,19 +212,17 @@ final class CustomerView {
       case TAG ->
           journal
               .eventsByTag(CustomerEvents.TAG, after)
-              .map(
-                  it ->
-                      new Envelope(
-                          it.persistenceId(), it.sequenceNr(), it.offset(), (String) it.event()));
+              .map(it ->
+                  new Envelope(
+                      it.persistenceId(), it.sequenceNr(), it.offset(), (String) it.event()));
       case MERGED -> bySlices.apply(types.subList(0, 1)).merge(bySlices.apply(types.subList(1, 2)));
       case SPLIT ->
           bySlices
               .apply(types)
-              .mapConcat(
-                  it ->
-                      CustomerEvents.split(it.text(), ",").stream()
-                          .map(part -> new Envelope(it.id(), it.number(), it.offset(), part))
-                          .toList());
+              .mapConcat(it ->
+                  CustomerEvents.split(it.text(), ",").stream()
+                      .map(part -> new Envelope(it.id(), it.number(), it.offset(), part))
+                      .toList());
     };
   }
 

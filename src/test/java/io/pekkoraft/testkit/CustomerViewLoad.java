@@ -136,16 +136,15 @@ final class CustomerViewLoad {
   private CompletableFuture<?> erase(Entity entity, Duration timeout) {
     noteDeletion(entity);
     return send(store -> store.storedEntities().erase(entity.id, timeout))
-        .whenComplete(
-            (existed, failure) -> {
-              var outcome =
-                  failure == null ? "succeeds" : "fails: " + ExceptionCauses.unwrapped(failure);
-              hosts.note(anyHost().process(), () -> "the erasure of " + entity + " " + outcome);
-              if (failure == null && !entity.isErased()) {
-                entity.erasedAt = hosts.time();
-                views.forEach(CustomerViewOracle::read);
-              }
-            });
+        .whenComplete((existed, failure) -> {
+          var outcome =
+              failure == null ? "succeeds" : "fails: " + ExceptionCauses.unwrapped(failure);
+          hosts.note(anyHost().process(), () -> "the erasure of " + entity + " " + outcome);
+          if (failure == null && !entity.isErased()) {
+            entity.erasedAt = hosts.time();
+            views.forEach(CustomerViewOracle::read);
+          }
+        });
   }
 
   /** Like {@code ctl erase --force}, which only the command line offers. */
@@ -154,17 +153,15 @@ final class CustomerViewLoad {
     var request =
         new ErasureRequest(UUID.randomUUID(), Optional.empty(), Optional.of(entity.id), true);
     return delete(entity)
-        .thenCompose(
-            existed -> {
-              var host = anyHost();
-              var process = host.process();
-              return host.request(
-                  () ->
-                      io.pekkoraft.internal.node.Node.get(process.system())
-                          .maintenance()
-                          .erasure()
-                          .erase(request, SHORT_ERASURE, process::execute));
-            });
+        .thenCompose(existed -> {
+          var host = anyHost();
+          var process = host.process();
+          return host.request(() ->
+              io.pekkoraft.internal.node.Node.get(process.system())
+                  .maintenance()
+                  .erasure()
+                  .erase(request, SHORT_ERASURE, process::execute));
+        });
   }
 
   // The operator.

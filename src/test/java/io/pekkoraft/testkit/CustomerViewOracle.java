@@ -419,26 +419,25 @@ final class CustomerViewOracle {
       Consumer<R> check) {
     var host = load.anyHost();
     return host.request(() -> send.apply(host))
-        .whenComplete(
-            (answer, failure) -> {
-              try {
-                if (failure == null) {
-                  check.accept(answer);
-                  return;
-                }
-                var cause = ExceptionCauses.unwrapped(failure);
-                hosts.note(host.process(), () -> call + " in " + view + " fails: " + cause);
-                require(
-                    cause instanceof TimeoutException
-                        || cause instanceof RaftException && load.hasHadFaults()
-                        || cause instanceof IllegalStateException && mayRefuse.getAsBoolean(),
-                    "fails a call without a reason. %s: %s",
-                    call,
-                    cause);
-              } catch (AssertionError | RuntimeException e) {
-                hosts.world().fail(e);
-              }
-            });
+        .whenComplete((answer, failure) -> {
+          try {
+            if (failure == null) {
+              check.accept(answer);
+              return;
+            }
+            var cause = ExceptionCauses.unwrapped(failure);
+            hosts.note(host.process(), () -> call + " in " + view + " fails: " + cause);
+            require(
+                cause instanceof TimeoutException
+                    || cause instanceof RaftException && load.hasHadFaults()
+                    || cause instanceof IllegalStateException && mayRefuse.getAsBoolean(),
+                "fails a call without a reason. %s: %s",
+                call,
+                cause);
+          } catch (AssertionError | RuntimeException e) {
+            hosts.world().fail(e);
+          }
+        });
   }
 
   private void require(boolean holds, String problem, Object... arguments) {

@@ -301,16 +301,14 @@ public final class DisasterChaos {
 
   /** In a run without faults, no command may call the archive damaged. */
   private CompletableFuture<?> requireNoFalseAlarm(CompletableFuture<?> command) {
-    return command.whenComplete(
-        (result, failure) -> {
-          var cause = failure instanceof CompletionException ? failure.getCause() : failure;
-          if (faultRate == 0
-              && cause instanceof BackupException e
-              && e.reason() == BackupException.Reason.DAMAGED) {
-            hosts.fail(
-                "A command reports damage, although no fault has occurred: " + e.getMessage());
-          }
-        });
+    return command.whenComplete((result, failure) -> {
+      var cause = failure instanceof CompletionException ? failure.getCause() : failure;
+      if (faultRate == 0
+          && cause instanceof BackupException e
+          && e.reason() == BackupException.Reason.DAMAGED) {
+        hosts.fail("A command reports damage, although no fault has occurred: " + e.getMessage());
+      }
+    });
   }
 
   private void promoteTwoStandbys(DisasterCluster cluster) {
@@ -474,20 +472,19 @@ public final class DisasterChaos {
     command.crashAfter(random.nextInt(1 << random.nextInt(3, 9)));
     command
         .result()
-        .exceptionally(
-            failure -> {
-              if (random.nextBoolean()) {
-                machine.losePower();
-              }
-              hosts.later(
-                  hosts.upTo(Duration.ofSeconds(3)),
-                  () -> {
-                    if (operator.standbys.stream().anyMatch(it -> it.machines.contains(machine))) {
-                      machine.start();
-                    }
-                  });
-              return null;
-            });
+        .exceptionally(failure -> {
+          if (random.nextBoolean()) {
+            machine.losePower();
+          }
+          hosts.later(
+              hosts.upTo(Duration.ofSeconds(3)),
+              () -> {
+                if (operator.standbys.stream().anyMatch(it -> it.machines.contains(machine))) {
+                  machine.start();
+                }
+              });
+          return null;
+        });
   }
 
   private enum ArchiveFault {
@@ -575,11 +572,10 @@ public final class DisasterChaos {
     hosts.runFor(Duration.ofSeconds(15));
     standbys.stream()
         .filter(it -> it.eraseWithin.toDays() > 0 && it.lostDisks() == 0)
-        .filter(
-            it ->
-                it.status().stream()
-                    .flatMap(status -> status.nodes().stream())
-                    .anyMatch(node -> node.asOf().isPresent()))
+        .filter(it ->
+            it.status().stream()
+                .flatMap(status -> status.nodes().stream())
+                .anyMatch(node -> node.asOf().isPresent()))
         .findFirst()
         .ifPresent(standby -> operator.promote(standby, /* isForced= */ true));
   }

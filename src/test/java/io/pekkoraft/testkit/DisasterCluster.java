@@ -108,13 +108,12 @@ final class DisasterCluster {
     return clients.computeIfAbsent(
         host.process(),
         process ->
-            host.request(
-                () -> {
-                  var raft = ClusterRaft.get(system);
-                  var locks = Locks.start(system, raft.init("locks", Locks::stateMachine));
-                  return CompletableFuture.completedStage(
-                      new Clients(raft.init("tickets", Tickets::new), locks));
-                }));
+            host.request(() -> {
+              var raft = ClusterRaft.get(system);
+              var locks = Locks.start(system, raft.init("locks", Locks::stateMachine));
+              return CompletableFuture.completedStage(
+                  new Clients(raft.init("tickets", Tickets::new), locks));
+            }));
   }
 
   private <R> CompletableFuture<R> request(Host host, Function<Clients, CompletionStage<R>> send) {
@@ -142,13 +141,11 @@ final class DisasterCluster {
   private void acquireLock(Host host) {
     var sentAt = hosts.wallTime();
     request(host, it -> it.locks().tryAcquire("lock"))
-        .thenAccept(
-            held ->
-                held.ifPresent(
-                    lock -> {
-                      oracle.acquired(lock.token(), sentAt);
-                      lock.release();
-                    }));
+        .thenAccept(held ->
+            held.ifPresent(lock -> {
+              oracle.acquired(lock.token(), sentAt);
+              lock.release();
+            }));
   }
 
   // Starting and stopping.
@@ -277,11 +274,10 @@ final class DisasterCluster {
     var result =
         host.request(() -> send.apply(io.pekkoraft.internal.node.Node.get(process.system())));
     failWhenKilled(process, result);
-    return result.whenComplete(
-        (done, failure) ->
-            hosts.note(
-                process,
-                () -> "ctl " + command + (failure == null ? " succeeds" : " fails: " + failure)));
+    return result.whenComplete((done, failure) ->
+        hosts.note(
+            process,
+            () -> "ctl " + command + (failure == null ? " succeeds" : " fails: " + failure)));
   }
 
   private void failWhenKilled(Node process, CompletableFuture<?> result) {

@@ -150,22 +150,19 @@ final class DisasterOperator {
     var directory = root.resolve("backup-" + ++createdBackups);
     return cluster
         .streamBackup()
-        .thenApply(
-            stream -> {
-              try {
-                new BackupWriter(directory, Long.MAX_VALUE, progress -> {}, () -> false)
-                    .write(() -> new ByteArrayInputStream(stream));
-                var backup = BackupDirectory.open(directory);
-                backup.verify(progress -> {});
-                newScratchRestore().drill(backup);
-                return new SimulatedStandby.Backup(backup.store(), backup.folder());
-              } catch (RuntimeException e) {
-                hosts
-                    .world()
-                    .fail(new AssertionError("The backup of " + cluster + " is unusable.", e));
-                throw e;
-              }
-            });
+        .thenApply(stream -> {
+          try {
+            new BackupWriter(directory, Long.MAX_VALUE, progress -> {}, () -> false)
+                .write(() -> new ByteArrayInputStream(stream));
+            var backup = BackupDirectory.open(directory);
+            backup.verify(progress -> {});
+            newScratchRestore().drill(backup);
+            return new SimulatedStandby.Backup(backup.store(), backup.folder());
+          } catch (RuntimeException e) {
+            hosts.world().fail(new AssertionError("The backup of " + cluster + " is unusable.", e));
+            throw e;
+          }
+        });
   }
 
   /** Runs {@code backup verify} on an archive; with {@code --restore} if it is a drill. */
@@ -193,21 +190,20 @@ final class DisasterOperator {
             archive ->
                 scratch.entity(
                     archive.planner().reportingTo(damage::add), id, time, Long.MAX_VALUE))
-        .whenComplete(
-            (entity, failure) -> {
-              damage.forEach(cluster::reportDamage);
-              if (failure instanceof BackupException
-                  && failure.getMessage().contains("has no entity")) {
-                hosts.fail(
-                    "The archive of "
-                        + cluster
-                        + " lacks the acknowledged "
-                        + id
-                        + " at "
-                        + time
-                        + ".");
-              }
-            });
+        .whenComplete((entity, failure) -> {
+          damage.forEach(cluster::reportDamage);
+          if (failure instanceof BackupException
+              && failure.getMessage().contains("has no entity")) {
+            hosts.fail(
+                "The archive of "
+                    + cluster
+                    + " lacks the acknowledged "
+                    + id
+                    + " at "
+                    + time
+                    + ".");
+          }
+        });
   }
 
   private <R> CompletableFuture<R> inspect(DisasterCluster cluster, Function<Archive, R> body) {

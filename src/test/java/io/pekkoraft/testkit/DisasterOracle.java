@@ -247,11 +247,10 @@ final class DisasterOracle {
         }
         failovers.stream()
             .filter(other -> other != this && other.isUnwarned() && isUnwarned())
-            .forEach(
-                other ->
-                    fail(
-                        "has the two successors %s and %s, and neither promotion has warned of that"
-                            .formatted(other.standby, standby)));
+            .forEach(other ->
+                fail(
+                    "has the two successors %s and %s, and neither promotion has warned of that"
+                        .formatted(other.standby, standby)));
       }
       content.ifPresent(it -> check(report, it));
     }
@@ -284,12 +283,11 @@ final class DisasterOracle {
       content = Optional.of(found);
       var report = lastReport();
       check(report, found);
-      events.forEach(
-          (id, time) -> {
-            if (found.events().contains(id)) {
-              successor.events.put(id, time);
-            }
-          });
+      events.forEach((id, time) -> {
+        if (found.events().contains(id)) {
+          successor.events.put(id, time);
+        }
+      });
       successor.ticketCounts.ofPredecessors = found.tickets();
       erasedFor(report).forEach(secret -> successor.erasures.put(secret, erasures.get(secret)));
     }
@@ -324,14 +322,13 @@ final class DisasterOracle {
       for (var secret : erasedFor(report)) {
         found
             .files()
-            .forEach(
-                (file, bytes) -> {
-                  if (new String(bytes, ISO_8859_1).contains(secret)) {
-                    fail(
-                        "has erased \"%s\", but the successor from %s has it in %s"
-                            .formatted(secret, standby, file));
-                  }
-                });
+            .forEach((file, bytes) -> {
+              if (new String(bytes, ISO_8859_1).contains(secret)) {
+                fail(
+                    "has erased \"%s\", but the successor from %s has it in %s"
+                        .formatted(secret, standby, file));
+              }
+            });
       }
     }
   }

@@ -133,11 +133,8 @@ final class DowningCluster {
   }
 
   void partition(List<Integer> side) {
-    side.forEach(
-        one ->
-            HOSTS.stream()
-                .filter(other -> !side.contains(other))
-                .forEach(other -> cut(one, other)));
+    side.forEach(one ->
+        HOSTS.stream().filter(other -> !side.contains(other)).forEach(other -> cut(one, other)));
   }
 
   void heal() {

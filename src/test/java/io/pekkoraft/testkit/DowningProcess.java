@@ -159,15 +159,13 @@ final class DowningProcess implements DowningEnvironment {
     var observers = known.stream().filter(this::hears).toList();
     view =
         known.stream()
-            .map(
-                other ->
-                    new MemberState(
-                        other.self,
-                        other.status,
-                        other == this
-                            || observers.stream()
-                                .allMatch(observer -> observer.findsAvailable(other)),
-                        findsAvailable(other)))
+            .map(other ->
+                new MemberState(
+                    other.self,
+                    other.status,
+                    other == this
+                        || observers.stream().allMatch(observer -> observer.findsAvailable(other)),
+                    findsAvailable(other)))
             .toList();
   }
 

@@ -138,10 +138,9 @@ final class EntityLoad {
   void failed(String request, Throwable failure, boolean hasRivals) {
     var isExplained =
         Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-            .anyMatch(
-                cause ->
-                    cause instanceof SequenceConflict && hasRivals
-                        || expectsFaults && comesFromFault(cause));
+            .anyMatch(cause ->
+                cause instanceof SequenceConflict && hasRivals
+                    || expectsFaults && comesFromFault(cause));
     if (!isExplained) {
       hosts.world().fail(new AssertionError(request + " has failed: " + failure, failure));
     }
@@ -173,17 +172,16 @@ final class EntityLoad {
             attempt.completeExceptionally(new RaftException.OutcomeUnknown("There is no reply."));
           }
         });
-    attempt.whenComplete(
-        (result, thrown) -> {
-          var failure = ExceptionCauses.unwrapped(thrown);
-          waited(name, hosts.time().minus(began));
-          if (failure == null || request instanceof DeleteEntity && isConflict(failure)) {
-            hosts.later(Duration.ZERO, () -> onResult.accept(result));
-          } else {
-            failed(name, failure, false);
-            hosts.later(Duration.ofMillis(100), () -> ask(request, onResult));
-          }
-        });
+    attempt.whenComplete((result, thrown) -> {
+      var failure = ExceptionCauses.unwrapped(thrown);
+      waited(name, hosts.time().minus(began));
+      if (failure == null || request instanceof DeleteEntity && isConflict(failure)) {
+        hosts.later(Duration.ZERO, () -> onResult.accept(result));
+      } else {
+        failed(name, failure, false);
+        hosts.later(Duration.ofMillis(100), () -> ask(request, onResult));
+      }
+    });
   }
 
   /**

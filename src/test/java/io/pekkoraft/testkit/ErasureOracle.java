@@ -108,9 +108,8 @@ final class ErasureOracle {
         var log = new StringBuilder();
         host.disk()
             .records(id)
-            .forEach(
-                it ->
-                    log.append(new String(serialization.serialize(it.event()).get(), ISO_8859_1)));
+            .forEach(it ->
+                log.append(new String(serialization.serialize(it.event()).get(), ISO_8859_1)));
         places.put(id, log.toString());
       }
     }

@@ -57,13 +57,12 @@ final class EventOracle {
     var known = acknowledged.get(group);
     var before = known.isEmpty() ? 0 : known.lastKey();
     return host.ask(new Describe(ids.get(group)))
-        .thenCompose(
-            summary -> {
-              if (summary.highestSequenceNr() < before) {
-                fail(group, "has lost event " + before);
-              }
-              return append(host, group, summary.highestSequenceNr() + 1);
-            });
+        .thenCompose(summary -> {
+          if (summary.highestSequenceNr() < before) {
+            fail(group, "has lost event " + before);
+          }
+          return append(host, group, summary.highestSequenceNr() + 1);
+        });
   }
 
   private CompletableFuture<Void> append(Host host, int group, long sequenceNr) {
@@ -71,12 +70,11 @@ final class EventOracle {
     var event =
         new EventRecord(sequenceNr, 0, host.toString(), payload, "", Optional.empty(), Set.of());
     return host.ask(new Append(ids.get(group), Append.ANY, List.of(event)))
-        .thenRun(
-            () -> {
-              if (acknowledged.get(group).put(sequenceNr, payload) != null) {
-                fail(group, "has acknowledged two events with the number " + sequenceNr);
-              }
-            });
+        .thenRun(() -> {
+          if (acknowledged.get(group).put(sequenceNr, payload) != null) {
+            fail(group, "has acknowledged two events with the number " + sequenceNr);
+          }
+        });
   }
 
   private void fail(int group, String problem) {

@@ -31,17 +31,16 @@ class FaultsTest {
   @DisplayName("a peer stops when its disk is full, and catches up after a restart with free space")
   void fullDisk() {
     simulation()
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              cluster.disk(leader).fill(SECOND);
-              var lost = cluster.propose(leader, new Mark("x"));
-              cluster.await("the peer stops", () -> !cluster.isRunning(leader));
-              assertThat(lost.outcome()).isEqualTo(Request.Outcome.UNKNOWN);
-              cluster.runFor(SECOND);
-              cluster.start(leader);
-              cluster.replicate(new Mark("y"), 3);
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.disk(leader).fill(SECOND);
+          var lost = cluster.propose(leader, new Mark("x"));
+          cluster.await("the peer stops", () -> !cluster.isRunning(leader));
+          assertThat(lost.outcome()).isEqualTo(Request.Outcome.UNKNOWN);
+          cluster.runFor(SECOND);
+          cluster.start(leader);
+          cluster.replicate(new Mark("y"), 3);
+        });
   }
 
   /** Whether a write that is in progress during the failure survives a restart. */
@@ -50,18 +49,17 @@ class FaultsTest {
     simulation()
         .peers(1)
         .seed(seed)
-        .run(
-            cluster -> {
-              var peer = cluster.awaitLeader();
-              cluster.disk(peer).stall(SECOND);
-              cluster.propose(peer, new Mark("x"));
-              cluster.await("a write is in progress", () -> cluster.disk(peer).isWriting());
-              failure.accept(cluster, peer);
-              cluster.start(peer);
-              cluster.awaitLeader();
-              cluster.runFor(SECOND);
-              survived.set(cluster.applied(peer).contains(new Mark("x")));
-            });
+        .run(cluster -> {
+          var peer = cluster.awaitLeader();
+          cluster.disk(peer).stall(SECOND);
+          cluster.propose(peer, new Mark("x"));
+          cluster.await("a write is in progress", () -> cluster.disk(peer).isWriting());
+          failure.accept(cluster, peer);
+          cluster.start(peer);
+          cluster.awaitLeader();
+          cluster.runFor(SECOND);
+          survived.set(cluster.applied(peer).contains(new Mark("x")));
+        });
     return survived.get();
   }
 
@@ -85,11 +83,10 @@ class FaultsTest {
   void killedAndThenWithoutPower() {
     var afterKill = countSurvivingWrites(Cluster::crash);
     var afterKillAndPowerLoss =
-        countSurvivingWrites(
-            (cluster, peer) -> {
-              cluster.crash(peer);
-              cluster.losePower(peer);
-            });
+        countSurvivingWrites((cluster, peer) -> {
+          cluster.crash(peer);
+          cluster.losePower(peer);
+        });
     assertThat(afterKillAndPowerLoss)
         .as("seeds with which the write survives")
         .isPositive()
@@ -101,16 +98,15 @@ class FaultsTest {
       "a slow link delays one follower, but not the commit by the leader and the second follower")
   void slowLink() {
     simulation()
-        .run(
-            cluster -> {
-              var leader = cluster.awaitLeader();
-              cluster.network().slow(leader, cluster.others(leader).get(0), Duration.ofMillis(100));
-              var began = cluster.time();
-              cluster.replicate(new Mark("x"), 2);
-              assertThat(cluster.time().minus(began)).isLessThan(Duration.ofMillis(90));
-              cluster.replicate(new Mark("y"), 3);
-              assertThat(cluster.time().minus(began)).isGreaterThan(Duration.ofMillis(100));
-            });
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.network().slow(leader, cluster.others(leader).get(0), Duration.ofMillis(100));
+          var began = cluster.time();
+          cluster.replicate(new Mark("x"), 2);
+          assertThat(cluster.time().minus(began)).isLessThan(Duration.ofMillis(90));
+          cluster.replicate(new Mark("y"), 3);
+          assertThat(cluster.time().minus(began)).isGreaterThan(Duration.ofMillis(100));
+        });
   }
 
   @Test
@@ -118,17 +114,16 @@ class FaultsTest {
   void stall() {
     simulation()
         .peers(1)
-        .run(
-            cluster -> {
-              var peer = cluster.awaitLeader();
-              cluster.slowDisks(Duration.ofMillis(20));
-              var write = cluster.propose(peer, new Mark("x"));
-              cluster.await("a write is in progress", () -> cluster.disk(peer).isWriting());
-              cluster.disk(peer).stall(SECOND);
-              cluster.runFor(Duration.ofMillis(900));
-              assertThat(write.outcome()).isEqualTo(Request.Outcome.PENDING);
-              cluster.runFor(Duration.ofMillis(200));
-              assertThat(write.outcome()).isEqualTo(Request.Outcome.DONE);
-            });
+        .run(cluster -> {
+          var peer = cluster.awaitLeader();
+          cluster.slowDisks(Duration.ofMillis(20));
+          var write = cluster.propose(peer, new Mark("x"));
+          cluster.await("a write is in progress", () -> cluster.disk(peer).isWriting());
+          cluster.disk(peer).stall(SECOND);
+          cluster.runFor(Duration.ofMillis(900));
+          assertThat(write.outcome()).isEqualTo(Request.Outcome.PENDING);
+          cluster.runFor(Duration.ofMillis(200));
+          assertThat(write.outcome()).isEqualTo(Request.Outcome.DONE);
+        });
   }
 }

@@ -44,26 +44,24 @@ class FoundingTest {
       "if two of three disks are lost, no leader is elected, and the third peer keeps its data")
   void twoOfThreeDisksLost() {
     simulation()
-        .run(
-            cluster -> {
-              for (var i = 0; i < 20; i++) {
-                cluster.replicate(new Put("k" + i, "v"), 3);
-              }
-              cluster.crash(P1);
-              cluster.loseDisk(P2);
-              cluster.loseDisk(P3);
-              cluster.start(P2);
-              cluster.start(P3);
-              cluster.runFor(Duration.ofSeconds(3));
-              assertThat(status(cluster, P2).role()).isEqualTo(Role.JOINING);
-              assertThat(status(cluster, P2).groupProblem().orElseThrow())
-                  .contains("waits for [p1]");
-              cluster.start(P1);
-              cluster.runFor(Duration.ofSeconds(3));
-              assertThat(cluster.leader()).isEmpty();
-              assertThat(status(cluster, P1).lastIndex().value()).isGreaterThanOrEqualTo(20);
-              assertThat(status(cluster, P2).incarnationMismatch()).isTrue();
-            });
+        .run(cluster -> {
+          for (var i = 0; i < 20; i++) {
+            cluster.replicate(new Put("k" + i, "v"), 3);
+          }
+          cluster.crash(P1);
+          cluster.loseDisk(P2);
+          cluster.loseDisk(P3);
+          cluster.start(P2);
+          cluster.start(P3);
+          cluster.runFor(Duration.ofSeconds(3));
+          assertThat(status(cluster, P2).role()).isEqualTo(Role.JOINING);
+          assertThat(status(cluster, P2).groupProblem().orElseThrow()).contains("waits for [p1]");
+          cluster.start(P1);
+          cluster.runFor(Duration.ofSeconds(3));
+          assertThat(cluster.leader()).isEmpty();
+          assertThat(status(cluster, P1).lastIndex().value()).isGreaterThanOrEqualTo(20);
+          assertThat(status(cluster, P2).incarnationMismatch()).isTrue();
+        });
   }
 
   @Test
@@ -102,30 +100,28 @@ class FoundingTest {
     for (var settings : List.of("", frequentSnapshots)) {
       simulation()
           .settings(settings)
-          .run(
-              cluster -> {
-                for (var i = 0; i < 20; i++) {
-                  cluster.replicate(new Put("k" + i, "v"), 3);
-                }
-                cluster.runFor(Duration.ofSeconds(1));
-                var formerGroupId = status(cluster, P1).groupId();
-                cluster.crash(P1);
-                cluster.loseDisk(P2);
-                cluster.loseDisk(P3);
-                cluster.forceNewGroup(P1);
-                cluster.start(P1);
-                cluster.await(
-                    "p1 leads alone",
-                    () -> cluster.status(P1).map(RaftStatus::isLeader).orElse(false));
-                assertThat(status(cluster, P1).groupId()).isNotEqualTo(formerGroupId);
-                assertThat(status(cluster, P1).groupProblem()).isEmpty();
-                for (var id : List.of(P2, P3)) {
-                  cluster.start(id);
-                  cluster.admin().addVoters(Set.of(id));
-                }
-                cluster.replicate(new Put("after", "v"), 3);
-                assertThat(cluster.applied(P3)).contains(new Put("k3", "v"));
-              });
+          .run(cluster -> {
+            for (var i = 0; i < 20; i++) {
+              cluster.replicate(new Put("k" + i, "v"), 3);
+            }
+            cluster.runFor(Duration.ofSeconds(1));
+            var formerGroupId = status(cluster, P1).groupId();
+            cluster.crash(P1);
+            cluster.loseDisk(P2);
+            cluster.loseDisk(P3);
+            cluster.forceNewGroup(P1);
+            cluster.start(P1);
+            cluster.await(
+                "p1 leads alone", () -> cluster.status(P1).map(RaftStatus::isLeader).orElse(false));
+            assertThat(status(cluster, P1).groupId()).isNotEqualTo(formerGroupId);
+            assertThat(status(cluster, P1).groupProblem()).isEmpty();
+            for (var id : List.of(P2, P3)) {
+              cluster.start(id);
+              cluster.admin().addVoters(Set.of(id));
+            }
+            cluster.replicate(new Put("after", "v"), 3);
+            assertThat(cluster.applied(P3)).contains(new Put("k3", "v"));
+          });
     }
   }
 
@@ -136,18 +132,17 @@ class FoundingTest {
   void formationWaitsForAllFounders() {
     simulation()
         .beforeGroupFormation()
-        .run(
-            cluster -> {
-              cluster.crash(P2);
-              cluster.loseDisk(P2);
-              cluster.runFor(Duration.ofSeconds(5));
-              for (var id : List.of(P1, P3)) {
-                assertThat(status(cluster, id).groupId()).isEqualTo(GroupId.NONE);
-                assertThat(status(cluster, id).groupProblem().orElseThrow()).contains("[p2]");
-              }
-              cluster.start(P2);
-              cluster.replicate(new Put("k", "v"), 3);
-            });
+        .run(cluster -> {
+          cluster.crash(P2);
+          cluster.loseDisk(P2);
+          cluster.runFor(Duration.ofSeconds(5));
+          for (var id : List.of(P1, P3)) {
+            assertThat(status(cluster, id).groupId()).isEqualTo(GroupId.NONE);
+            assertThat(status(cluster, id).groupProblem().orElseThrow()).contains("[p2]");
+          }
+          cluster.start(P2);
+          cluster.replicate(new Put("k", "v"), 3);
+        });
   }
 
   @Test
@@ -159,11 +154,10 @@ class FoundingTest {
       simulation()
           .peers(peers)
           .settings("election-timeout { min = 2 s, max = 4 s }")
-          .run(
-              cluster -> {
-                cluster.awaitLeader();
-                assertThat(cluster.time()).isLessThan(Duration.ofSeconds(peers == 1 ? 1 : 2));
-              });
+          .run(cluster -> {
+            cluster.awaitLeader();
+            assertThat(cluster.time()).isLessThan(Duration.ofSeconds(peers == 1 ? 1 : 2));
+          });
     }
   }
 
@@ -198,12 +192,9 @@ class FoundingTest {
           .settings(Chaos.settings(seed))
           .beforeGroupFormation()
           .checkHistory(RegisterOrder::requireLinearizable)
-          .run(
-              cluster ->
-                  Chaos.run(
-                      cluster,
-                      Duration.ofSeconds(3),
-                      new Registers.Workload().withSessionClients(1)));
+          .run(cluster ->
+              Chaos.run(
+                  cluster, Duration.ofSeconds(3), new Registers.Workload().withSessionClients(1)));
     }
   }
 }

@@ -102,13 +102,12 @@ public final class HistoryScenarios {
     Simulation.of(() -> new Release(1, 1, hasSerializer))
         .seed(seed)
         .settings(settings)
-        .run(
-            cluster -> {
-              if (!hasSerializer) {
-                cluster.tolerateUnserializableEffects();
-              }
-              scenario.accept(new HistoryScenarios(cluster));
-            });
+        .run(cluster -> {
+          if (!hasSerializer) {
+            cluster.tolerateUnserializableEffects();
+          }
+          scenario.accept(new HistoryScenarios(cluster));
+        });
   }
 
   private void deploy(PeerId id, int oldest, int version) {

@@ -174,12 +174,11 @@ final class Host {
             .withActorRefProvider(ProviderSelection.local()),
         MAPPERS,
         new SystemClock.Provided(process),
-        new ResumeOnFailure.FailureObserver(
-            failure -> {
-              if (failure instanceof Invariant.Violation) {
-                hosts.world().fail(failure);
-              }
-            }),
+        new ResumeOnFailure.FailureObserver(failure -> {
+          if (failure instanceof Invariant.Violation) {
+            hosts.world().fail(failure);
+          }
+        }),
         new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
         new NodeStore.Provided(() -> SimulatedStore.on(volume.disk).open(process)),
         new SimulatedRuntime(
@@ -218,11 +217,10 @@ final class Host {
 
     node = io.pekkoraft.internal.node.Node.get(system);
     node.ready()
-        .exceptionally(
-            failure -> {
-              refused(failure);
-              return null;
-            });
+        .exceptionally(failure -> {
+          refused(failure);
+          return null;
+        });
     node.placement().refused().thenAccept(this::refused);
     system
         .scheduler()
@@ -402,10 +400,9 @@ final class Host {
 
   /** The last index in the log of each event group's leader. */
   CompletableFuture<List<LogIndex>> lastIndexes() {
-    return request(
-            () ->
-                CompletionStages.all(
-                    node.store().groups().stream().map(it -> it.admin().leader()).toList()))
+    return request(() ->
+            CompletionStages.all(
+                node.store().groups().stream().map(it -> it.admin().leader()).toList()))
         .thenApply(all -> all.stream().map(it -> it.orElseThrow().lastIndex()).toList());
   }
 

@@ -55,11 +55,10 @@ class IdleClusterTest {
         });
 
     assertThat(sent.keySet()).contains("AppendEntries").isSubsetOf(LIMITS.keySet());
-    sent.forEach(
-        (kind, count) ->
-            assertThat(count / SECONDS)
-                .as("%s in %s", kind, sent)
-                .isLessThanOrEqualTo(LIMITS.get(kind)));
+    sent.forEach((kind, count) ->
+        assertThat(count / SECONDS)
+            .as("%s in %s", kind, sent)
+            .isLessThanOrEqualTo(LIMITS.get(kind)));
   }
 
   private static void count(NodeMessage message, Map<String, Integer> sent) {

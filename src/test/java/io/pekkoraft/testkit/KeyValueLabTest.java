@@ -150,11 +150,10 @@ class KeyValueLabTest {
     successfulRequests += clients.stream().mapToInt(LabClient::successes).sum();
     cluster
         .peers()
-        .forEach(
-            id ->
-                assertThat(cluster.disk(id).snapshots().committed().isEmpty())
-                    .as("%s has no snapshot", id)
-                    .isEqualTo(!scenario.compaction()));
+        .forEach(id ->
+            assertThat(cluster.disk(id).snapshots().committed().isEmpty())
+                .as("%s has no snapshot", id)
+                .isEqualTo(!scenario.compaction()));
   }
 
   private static void runRound(Scenario scenario, Cluster cluster) {

@@ -33,10 +33,9 @@ class LabReplicationTest extends LabScenarios {
           }
           cluster
               .peers()
-              .forEach(
-                  id ->
-                      assertThat(cluster.applied(id))
-                          .containsExactly(new Mark("1"), new Mark("2"), new Mark("3")));
+              .forEach(id ->
+                  assertThat(cluster.applied(id))
+                      .containsExactly(new Mark("1"), new Mark("2"), new Mark("3")));
         });
   }
 
@@ -146,15 +145,14 @@ class LabReplicationTest extends LabScenarios {
           cluster.await("all five are applied", () -> cluster.appliedBy(new Mark("c4")) == 3);
           cluster
               .peers()
-              .forEach(
-                  id ->
-                      assertThat(cluster.applied(id))
-                          .containsExactly(
-                              new Mark("c0"),
-                              new Mark("c1"),
-                              new Mark("c2"),
-                              new Mark("c3"),
-                              new Mark("c4")));
+              .forEach(id ->
+                  assertThat(cluster.applied(id))
+                      .containsExactly(
+                          new Mark("c0"),
+                          new Mark("c1"),
+                          new Mark("c2"),
+                          new Mark("c3"),
+                          new Mark("c4")));
         });
   }
 

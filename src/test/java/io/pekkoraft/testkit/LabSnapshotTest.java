@@ -70,17 +70,16 @@ class LabSnapshotTest {
   }
 
   private void runRounds(Fault fault, boolean unreliable) {
-    overSeeds(
-        cluster -> {
-          if (unreliable) {
-            cluster.network().conditions(Network.Conditions.UNRELIABLE);
-          }
-          cluster.replicate(randomCommand(cluster), 3);
-          for (var round = 0; round < 30; round++) {
-            runRound(cluster, fault, round);
-          }
-          assertThat(cluster.disk(cluster.peers().first()).snapshots().committed()).isNotEmpty();
-        });
+    overSeeds(cluster -> {
+      if (unreliable) {
+        cluster.network().conditions(Network.Conditions.UNRELIABLE);
+      }
+      cluster.replicate(randomCommand(cluster), 3);
+      for (var round = 0; round < 30; round++) {
+        runRound(cluster, fault, round);
+      }
+      assertThat(cluster.disk(cluster.peers().first()).snapshots().committed()).isNotEmpty();
+    });
   }
 
   /**
@@ -180,39 +179,36 @@ class LabSnapshotTest {
   @DisplayName(
       "2D crash and restart all servers (unreliable): the group continues from its snapshots")
   void allPeersRestart() {
-    overSeeds(
-        cluster -> {
-          cluster.network().conditions(Network.Conditions.UNRELIABLE);
-          cluster.replicate(randomCommand(cluster), 3);
-          for (var round = 0; round < 5; round++) {
-            var commands =
-                ENTRIES_PER_SNAPSHOT / 2 + cluster.random().nextInt(ENTRIES_PER_SNAPSHOT);
-            for (var i = 0; i < commands; i++) {
-              cluster.leader().ifPresent(id -> cluster.propose(id, randomCommand(cluster)));
-            }
-            cluster.replicate(randomCommand(cluster), 3);
-            var before = highestAppliedIndex(cluster);
-            restartAll(cluster);
-            cluster.replicate(randomCommand(cluster), 3);
-            assertThat(highestAppliedIndex(cluster).isAfter(before))
-                .as("the peers apply new commands")
-                .isTrue();
-          }
-        });
+    overSeeds(cluster -> {
+      cluster.network().conditions(Network.Conditions.UNRELIABLE);
+      cluster.replicate(randomCommand(cluster), 3);
+      for (var round = 0; round < 5; round++) {
+        var commands = ENTRIES_PER_SNAPSHOT / 2 + cluster.random().nextInt(ENTRIES_PER_SNAPSHOT);
+        for (var i = 0; i < commands; i++) {
+          cluster.leader().ifPresent(id -> cluster.propose(id, randomCommand(cluster)));
+        }
+        cluster.replicate(randomCommand(cluster), 3);
+        var before = highestAppliedIndex(cluster);
+        restartAll(cluster);
+        cluster.replicate(randomCommand(cluster), 3);
+        assertThat(highestAppliedIndex(cluster).isAfter(before))
+            .as("the peers apply new commands")
+            .isTrue();
+      }
+    });
   }
 
   @Test
   @DisplayName("2D snapshot initialization after crash: no command is lost in two restarts")
   void twoRestartsLoseNoCommand() {
-    overSeeds(
-        cluster -> {
-          var commands = Stream.of("abcdefghijkl".split("")).map(Mark::new).toList();
-          commands.forEach(command -> cluster.replicate(command, 3));
-          restartAll(cluster);
-          cluster.replicate(new Mark("after the first restart"), 1);
-          restartAll(cluster);
-          cluster.replicate(new Mark("after the second restart"), 3);
-          cluster.peers().forEach(id -> assertThat(cluster.applied(id)).containsAll(commands));
-        });
+    overSeeds(cluster -> {
+      var commands = Stream.of("abcdefghijkl".split("")).map(Mark::new).toList();
+      commands.forEach(command -> cluster.replicate(command, 3));
+      restartAll(cluster);
+      cluster.replicate(new Mark("after the first restart"), 1);
+      restartAll(cluster);
+      cluster.replicate(new Mark("after the second restart"), 3);
+      cluster.peers().forEach(id -> assertThat(cluster.applied(id)).containsAll(commands));
+    });
   }
 }

@@ -49,10 +49,9 @@ final class LateProjection {
         EventSourcedProvider.<Written>eventsByTag(
             host.process().system(), RaftReadJournal.Identifier(), ModelEntity.TAG),
         () ->
-            Handler.fromFunction(
-                envelope -> {
-                  received.add(new Ref(envelope.persistenceId(), envelope.sequenceNr()));
-                  return CompletableFuture.completedStage(Done.done());
-                }));
+            Handler.fromFunction(envelope -> {
+              received.add(new Ref(envelope.persistenceId(), envelope.sequenceNr()));
+              return CompletableFuture.completedStage(Done.done());
+            }));
   }
 }

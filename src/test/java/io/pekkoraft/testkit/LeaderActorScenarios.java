@@ -43,22 +43,21 @@ public final class LeaderActorScenarios {
   public static void startsAfterReplay(long seed) {
     simulation(seed)
         .settings("max-apply-batch = 1")
-        .run(
-            cluster -> {
-              var jobs = new LeaderJobs(cluster);
-              var leader = jobs.awaitOneOnLeader();
-              for (var i = 0; i < 20; i++) {
-                cluster.replicate(new Post(i, List.of()), 3);
-              }
-              cluster.admin().transfer(leader, Optional.empty());
-              cluster.await("the job has moved", () -> !jobs.running().containsKey(leader));
-              jobs.awaitOneOnLeader();
+        .run(cluster -> {
+          var jobs = new LeaderJobs(cluster);
+          var leader = jobs.awaitOneOnLeader();
+          for (var i = 0; i < 20; i++) {
+            cluster.replicate(new Post(i, List.of()), 3);
+          }
+          cluster.admin().transfer(leader, Optional.empty());
+          cluster.await("the job has moved", () -> !jobs.running().containsKey(leader));
+          jobs.awaitOneOnLeader();
 
-              cluster.peers().forEach(peer -> cluster.slowHandler(peer, Duration.ofMillis(2)));
-              cluster.peers().forEach(cluster::restart);
+          cluster.peers().forEach(peer -> cluster.slowHandler(peer, Duration.ofMillis(2)));
+          cluster.peers().forEach(cluster::restart);
 
-              jobs.awaitOneOnLeader();
-            });
+          jobs.awaitOneOnLeader();
+        });
   }
 
   /** A leader that is cut off stops its job within an election timeout, 300 ms, and a heartbeat. */
@@ -67,18 +66,17 @@ public final class LeaderActorScenarios {
   }
 
   private static void cutOff(Simulation simulation, Duration limit) {
-    simulation.run(
-        cluster -> {
-          var jobs = new LeaderJobs(cluster);
-          var old = jobs.awaitOneOnLeader();
-          var oldTerm = jobs.running().get(old);
-          cluster.runFor(Duration.ofSeconds(2));
+    simulation.run(cluster -> {
+      var jobs = new LeaderJobs(cluster);
+      var old = jobs.awaitOneOnLeader();
+      var oldTerm = jobs.running().get(old);
+      cluster.runFor(Duration.ofSeconds(2));
 
-          cluster.isolate(old);
+      cluster.isolate(old);
 
-          cluster.await("the job stops", limit, () -> !jobs.running().containsKey(old));
-          assertThat(jobs.running().get(jobs.awaitOneOnLeader())).isGreaterThan(oldTerm);
-        });
+      cluster.await("the job stops", limit, () -> !jobs.running().containsKey(old));
+      assertThat(jobs.running().get(jobs.awaitOneOnLeader())).isGreaterThan(oldTerm);
+    });
   }
 
   /** The only peer stays leader while it can't apply a command. */
@@ -87,19 +85,18 @@ public final class LeaderActorScenarios {
     Simulation.of(() -> new Fragile(isBroken))
         .peers(1)
         .seed(seed)
-        .run(
-            cluster -> {
-              var jobs = new LeaderJobs(cluster);
-              var leader = jobs.awaitOneOnLeader();
+        .run(cluster -> {
+          var jobs = new LeaderJobs(cluster);
+          var leader = jobs.awaitOneOnLeader();
 
-              isBroken.set(true);
-              cluster.propose(leader, new Fragile.Touch());
-              cluster.await("the job stops", () -> jobs.running().isEmpty());
-              assertThat(cluster.leader()).contains(leader);
+          isBroken.set(true);
+          cluster.propose(leader, new Fragile.Touch());
+          cluster.await("the job stops", () -> jobs.running().isEmpty());
+          assertThat(cluster.leader()).contains(leader);
 
-              isBroken.set(false);
-              jobs.awaitOneOnLeader();
-            });
+          isBroken.set(false);
+          jobs.awaitOneOnLeader();
+        });
   }
 
   /** A machine that lacks a class while it is broken. */
@@ -161,37 +158,32 @@ public final class LeaderActorScenarios {
   private static SortedMap<Term, PeerId> registerExport(
       Cluster cluster, Set<PeerId> broken, Duration failsAfter, List<ActorRef<String>> working) {
     var starts = new TreeMap<Term, PeerId>();
-    cluster.runInEachProcess(
-        process ->
-            RaftGroup.of(process.system(), process.group(), Set.of(process.peer()))
-                .spawnWhileLeader(
-                    "export",
-                    term -> {
-                      starts.put(term, process.peer());
-                      return broken.contains(process.peer())
-                          ? failing(failsAfter)
-                          : working(working);
-                    }));
+    cluster.runInEachProcess(process ->
+        RaftGroup.of(process.system(), process.group(), Set.of(process.peer()))
+            .spawnWhileLeader(
+                "export",
+                term -> {
+                  starts.put(term, process.peer());
+                  return broken.contains(process.peer()) ? failing(failsAfter) : working(working);
+                }));
     return starts;
   }
 
   private static Behavior<String> working(List<ActorRef<String>> actors) {
-    return Behaviors.setup(
-        context -> {
-          actors.add(context.getSelf());
-          return Behaviors.receiveMessage(message -> failing(Duration.ZERO));
-        });
+    return Behaviors.setup(context -> {
+      actors.add(context.getSelf());
+      return Behaviors.receiveMessage(message -> failing(Duration.ZERO));
+    });
   }
 
   private static Behavior<String> failing(Duration after) {
     if (after.isZero()) {
       throw new IllegalStateException("no database");
     }
-    return Behaviors.withTimers(
-        timers -> {
-          timers.startSingleTimer("timeout", after);
-          return Behaviors.receiveMessage(timeout -> failing(Duration.ZERO));
-        });
+    return Behaviors.withTimers(timers -> {
+      timers.startSingleTimer("timeout", after);
+      return Behaviors.receiveMessage(timeout -> failing(Duration.ZERO));
+    });
   }
 
   /**
@@ -202,53 +194,48 @@ public final class LeaderActorScenarios {
     Simulation.of(Alarms::new)
         .seed(seed)
         .settings("leadership { priorities.p1 = 1, return-leadership-after = 1s }")
-        .run(
-            cluster -> {
-              var broken = new HashSet<>(Set.of(preferred));
-              var starts =
-                  registerExport(cluster, broken, Duration.ofSeconds(seed % 2 == 0 ? 3 : 0));
-              cluster.await(
-                  "the actor has moved on from the preferred leader",
-                  Duration.ofSeconds(30),
-                  () ->
-                      starts.containsValue(preferred)
-                          && !starts.get(starts.lastKey()).equals(preferred));
-              var term = cluster.newestTerm();
-              cluster.runFor(Duration.ofSeconds(10));
-              assertThat(cluster.newestTerm()).isEqualTo(term);
-              assertThat(actorProblems(cluster, preferred))
-                  .singleElement()
-                  .asString()
-                  .contains("\"export\"", "5 times", "no database");
-              assertThat(cluster.peers())
-                  .filteredOn(
-                      peer -> !LeaderPlanner.canTakeOver(cluster.explain(peer).orElseThrow()))
-                  .containsExactly(preferred);
+        .run(cluster -> {
+          var broken = new HashSet<>(Set.of(preferred));
+          var starts = registerExport(cluster, broken, Duration.ofSeconds(seed % 2 == 0 ? 3 : 0));
+          cluster.await(
+              "the actor has moved on from the preferred leader",
+              Duration.ofSeconds(30),
+              () ->
+                  starts.containsValue(preferred)
+                      && !starts.get(starts.lastKey()).equals(preferred));
+          var term = cluster.newestTerm();
+          cluster.runFor(Duration.ofSeconds(10));
+          assertThat(cluster.newestTerm()).isEqualTo(term);
+          assertThat(actorProblems(cluster, preferred))
+              .singleElement()
+              .asString()
+              .contains("\"export\"", "5 times", "no database");
+          assertThat(cluster.peers())
+              .filteredOn(peer -> !LeaderPlanner.canTakeOver(cluster.explain(peer).orElseThrow()))
+              .containsExactly(preferred);
 
-              cluster.admin().transfer(cluster.awaitLeader(), Optional.empty());
-              cluster.runFor(Duration.ofSeconds(3));
-              assertThat(starts.tailMap(term)).hasSize(2).doesNotContainValue(preferred);
+          cluster.admin().transfer(cluster.awaitLeader(), Optional.empty());
+          cluster.runFor(Duration.ofSeconds(3));
+          assertThat(starts.tailMap(term)).hasSize(2).doesNotContainValue(preferred);
 
-              broken.clear();
-              cluster.admin().transfer(cluster.awaitLeader(), Optional.of(preferred));
-              cluster.runFor(Duration.ofSeconds(61));
-              assertThat(cluster.leader()).contains(preferred);
-              assertThat(actorProblems(cluster, preferred)).isEmpty();
-            });
+          broken.clear();
+          cluster.admin().transfer(cluster.awaitLeader(), Optional.of(preferred));
+          cluster.runFor(Duration.ofSeconds(61));
+          assertThat(cluster.leader()).contains(preferred);
+          assertThat(actorProblems(cluster, preferred)).isEmpty();
+        });
   }
 
   public static void failsEverywhere(long seed) {
     Simulation.of(Alarms::new)
         .seed(seed)
-        .run(
-            cluster -> {
-              var starts = registerExport(cluster, cluster.peers(), Duration.ZERO);
-              cluster.runFor(Duration.ofSeconds(40));
-              assertThat(starts.values()).containsExactlyInAnyOrderElementsOf(cluster.peers());
-              assertThat(cluster.peers())
-                  .allMatch(peer -> actorProblems(cluster, peer).size() == 1);
-              cluster.replicate(new Alarms.Cancel("none", 0), 3);
-            });
+        .run(cluster -> {
+          var starts = registerExport(cluster, cluster.peers(), Duration.ZERO);
+          cluster.runFor(Duration.ofSeconds(40));
+          assertThat(starts.values()).containsExactlyInAnyOrderElementsOf(cluster.peers());
+          assertThat(cluster.peers()).allMatch(peer -> actorProblems(cluster, peer).size() == 1);
+          cluster.replicate(new Alarms.Cancel("none", 0), 3);
+        });
   }
 
   /**
@@ -258,39 +245,38 @@ public final class LeaderActorScenarios {
   public static void failsAfterSharedOutage(long seed) {
     Simulation.of(Alarms::new)
         .seed(seed)
-        .run(
-            cluster -> {
-              var broken = new HashSet<>(cluster.peers());
-              var actors = new ArrayList<ActorRef<String>>();
-              var starts = registerExport(cluster, broken, Duration.ZERO, actors);
-              cluster.await(
-                  "two peers are marked",
-                  Duration.ofSeconds(30),
-                  () ->
-                      cluster.peers().stream()
-                              .filter(it -> !actorProblems(cluster, it).isEmpty())
-                              .count()
-                          == 2);
-              var third =
+        .run(cluster -> {
+          var broken = new HashSet<>(cluster.peers());
+          var actors = new ArrayList<ActorRef<String>>();
+          var starts = registerExport(cluster, broken, Duration.ZERO, actors);
+          cluster.await(
+              "two peers are marked",
+              Duration.ofSeconds(30),
+              () ->
                   cluster.peers().stream()
-                      .filter(it -> !starts.containsValue(it))
-                      .findAny()
-                      .orElseThrow();
-              cluster.runFor(Duration.ofSeconds(seed % 2 == 0 ? 10 : 0));
-              broken.remove(third);
-              cluster.runFor(Duration.ofSeconds(65));
-              var term = cluster.newestTerm();
-              assertThat(starts.get(term)).isEqualTo(third);
+                          .filter(it -> !actorProblems(cluster, it).isEmpty())
+                          .count()
+                      == 2);
+          var third =
+              cluster.peers().stream()
+                  .filter(it -> !starts.containsValue(it))
+                  .findAny()
+                  .orElseThrow();
+          cluster.runFor(Duration.ofSeconds(seed % 2 == 0 ? 10 : 0));
+          broken.remove(third);
+          cluster.runFor(Duration.ofSeconds(65));
+          var term = cluster.newestTerm();
+          assertThat(starts.get(term)).isEqualTo(third);
 
-              broken.add(third);
-              actors.get(actors.size() - 1).tell("fail");
-              cluster.runFor(Duration.ofSeconds(40));
+          broken.add(third);
+          actors.get(actors.size() - 1).tell("fail");
+          cluster.runFor(Duration.ofSeconds(40));
 
-              assertThat(starts.tailMap(term).values())
-                  .as("leadership moves once, and then does not rotate")
-                  .hasSize(2)
-                  .doesNotHaveDuplicates();
-            });
+          assertThat(starts.tailMap(term).values())
+              .as("leadership moves once, and then does not rotate")
+              .hasSize(2)
+              .doesNotHaveDuplicates();
+        });
   }
 
   public static void failuresExpire(long seed) {
@@ -301,15 +287,14 @@ public final class LeaderActorScenarios {
             "heartbeat-interval = 10s, election-timeout { min = 30s, max = 60s }\n"
                 + "leadership { priorities.p1 = 1, return-leadership-after = 1m }")
         .beforeGroupFormation()
-        .run(
-            cluster -> {
-              var starts = registerExport(cluster, Set.of(preferred), Duration.ZERO);
-              cluster.runFor(Duration.ofMinutes(55));
-              assertThat(starts.values()).filteredOn(preferred::equals).hasSize(1);
-              cluster.runFor(Duration.ofMinutes(120));
-              assertThat(starts.values()).filteredOn(preferred::equals).hasSize(2);
-              cluster.runFor(Duration.ofMinutes(30));
-              assertThat(starts.values()).filteredOn(preferred::equals).hasSize(3);
-            });
+        .run(cluster -> {
+          var starts = registerExport(cluster, Set.of(preferred), Duration.ZERO);
+          cluster.runFor(Duration.ofMinutes(55));
+          assertThat(starts.values()).filteredOn(preferred::equals).hasSize(1);
+          cluster.runFor(Duration.ofMinutes(120));
+          assertThat(starts.values()).filteredOn(preferred::equals).hasSize(2);
+          cluster.runFor(Duration.ofMinutes(30));
+          assertThat(starts.values()).filteredOn(preferred::equals).hasSize(3);
+        });
   }
 }

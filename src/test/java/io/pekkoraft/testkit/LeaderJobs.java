@@ -34,10 +34,9 @@ final class LeaderJobs {
   /** Restarts all processes. */
   LeaderJobs(Cluster cluster) {
     this.cluster = cluster;
-    cluster.runInEachProcess(
-        process ->
-            RaftGroup.of(process.system(), process.group(), Set.of(process.peer()))
-                .spawnWhileLeader("job", term -> start(new Job(process, term))));
+    cluster.runInEachProcess(process ->
+        RaftGroup.of(process.system(), process.group(), Set.of(process.peer()))
+            .spawnWhileLeader("job", term -> start(new Job(process, term))));
   }
 
   private Behavior<Void> start(Job job) {

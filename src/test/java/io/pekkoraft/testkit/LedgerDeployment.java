@@ -206,11 +206,10 @@ final class LedgerDeployment {
             ProjectionId.of(PublisherOracle.NAME, part.key()),
             source(part, host),
             () ->
-                Handler.fromFunction(
-                    envelope -> {
-                      instance.published(refOf(envelope));
-                      return CompletableFuture.completedStage(Done.done());
-                    }))
+                Handler.fromFunction(envelope -> {
+                  instance.published(refOf(envelope));
+                  return CompletableFuture.completedStage(Done.done());
+                }))
         .withSaveOffset(5, Duration.ofMillis(300))
         .withStatusObserver(new SavedOffsets(instance))
         .withRestartBackoff(MIN_BACKOFF, MAX_BACKOFF, 0.2);

@@ -135,42 +135,36 @@ final class LedgerLoad {
     var writer = "writer " + ++writers;
     var events =
         refs.stream()
-            .map(
-                it ->
-                    new EventRecord(
-                        it.number(), 0, writer, payload, "", Optional.empty(), Set.of(Ledger.TAG)))
+            .map(it ->
+                new EventRecord(
+                    it.number(), 0, writer, payload, "", Optional.empty(), Set.of(Ledger.TAG)))
             .toList();
     return host.ask(new Append(id, highest, events))
-        .thenApply(
-            done -> {
-              refs.forEach(history::acknowledged);
-              return refs.get(refs.size() - 1);
-            });
+        .thenApply(done -> {
+          refs.forEach(history::acknowledged);
+          return refs.get(refs.size() - 1);
+        });
   }
 
   /** Like retention, which often deletes events that no projection has got yet. */
   void deleteOldEvents() {
     write()
-        .thenAccept(
-            last -> {
-              var through = new Ref(last.id(), last.number() - random.nextInt(3));
-              history.deletionSent(through);
-              anyHost()
-                  .ask(new DeleteEvents(through.id(), Math.max(0, through.number())))
-                  .thenRun(() -> deleted(through));
-            });
+        .thenAccept(last -> {
+          var through = new Ref(last.id(), last.number() - random.nextInt(3));
+          history.deletionSent(through);
+          anyHost()
+              .ask(new DeleteEvents(through.id(), Math.max(0, through.number())))
+              .thenRun(() -> deleted(through));
+        });
   }
 
   /** Like an erasure: a last event, and then the deletion of its entity. */
   void deleteEntity() {
     write()
-        .thenAccept(
-            last -> {
-              history.deletionSent(last);
-              anyHost()
-                  .ask(new DeleteEntity(last.id(), last.number()))
-                  .thenRun(() -> deleted(last));
-            });
+        .thenAccept(last -> {
+          history.deletionSent(last);
+          anyHost().ask(new DeleteEntity(last.id(), last.number())).thenRun(() -> deleted(last));
+        });
   }
 
   private void deleted(Ref through) {

@@ -85,12 +85,11 @@ final class LedgerReads {
   /** A read on any host has the event that it has waited for, and the entity's earlier ones. */
   private void ownWrite() {
     load.write()
-        .thenAccept(
-            event ->
-                readAfter(
-                    reader -> reader.awaitEvent(event.id(), event.number(), LONGEST_WAIT),
-                    history.upTo(event).toList(),
-                    Optional.of(history.get(event))));
+        .thenAccept(event ->
+            readAfter(
+                reader -> reader.awaitEvent(event.id(), event.number(), LONGEST_WAIT),
+                history.upTo(event).toList(),
+                Optional.of(history.get(event))));
   }
 
   private void current() {
@@ -117,14 +116,12 @@ final class LedgerReads {
         hasWaited -> {
           if (hasWaited) {
             var builds = oracle.since(served);
-            awaited.ifPresent(
-                event ->
-                    assertThat(builds)
-                        .withFailMessage("A wait has ended without %s or an earlier event.", event)
-                        .anyMatch(
-                            it ->
-                                (it.hasApplied(event) || it.ignored.contains(event))
-                                    && !hasSkippedUpTo(event, it)));
+            awaited.ifPresent(event ->
+                assertThat(builds)
+                    .withFailMessage("A wait has ended without %s or an earlier event.", event)
+                    .anyMatch(it ->
+                        (it.hasApplied(event) || it.ignored.contains(event))
+                            && !hasSkippedUpTo(event, it)));
             readRows(rows -> requireAll("A read that has waited", events, rows, served));
           }
         });
@@ -138,10 +135,9 @@ final class LedgerReads {
     var cause = ExceptionCauses.unwrapped(failure);
     var mayLack =
         oracle.since(served).stream()
-            .anyMatch(
-                it ->
-                    !it.endangered.isEmpty()
-                        || awaited.filter(event -> hasSkippedUpTo(event, it)).isPresent());
+            .anyMatch(it ->
+                !it.endangered.isEmpty()
+                    || awaited.filter(event -> hasSkippedUpTo(event, it)).isPresent());
     return cause instanceof TimeoutException && expectsDelays
             || cause instanceof IllegalStateException && mayLack
         ? CompletableFuture.completedStage(false)
@@ -160,13 +156,12 @@ final class LedgerReads {
       Host host, ViewQuery<Ledger, ?> query, Map<String, Ledger> rows) {
     return reader(host)
         .page(query, ROWS_PER_PAGE)
-        .thenCompose(
-            page -> {
-              page.rows().forEach(row -> rows.put(row.key(), row.value()));
-              return page.nextPageToken()
-                  .map(token -> pages(host, query.after(token), rows))
-                  .orElse(CompletableFuture.completedStage(rows));
-            });
+        .thenCompose(page -> {
+          page.rows().forEach(row -> rows.put(row.key(), row.value()));
+          return page.nextPageToken()
+              .map(token -> pages(host, query.after(token), rows))
+              .orElse(CompletableFuture.completedStage(rows));
+        });
   }
 
   /** An event may be absent only if a generation has skipped it or could not get it. */
@@ -176,11 +171,10 @@ final class LedgerReads {
     for (var event : events) {
       if (!rows.getOrDefault(event.ref.id(), Ledger.EMPTY).numbers().contains(event.ref.number())
           && builds.stream()
-              .noneMatch(
-                  it ->
-                      it.skipped.contains(event)
-                          || it.endangered.contains(event)
-                          || it.ignored.contains(event))) {
+              .noneMatch(it ->
+                  it.skipped.contains(event)
+                      || it.endangered.contains(event)
+                      || it.ignored.contains(event))) {
         throw new AssertionError(read + " lacks " + event + ".");
       }
     }
@@ -315,19 +309,18 @@ final class LedgerReads {
       String question, Function<Host, CompletionStage<R>> send, Consumer<R> check) {
     var host = load.anyHost();
     return host.request(() -> send.apply(host))
-        .whenComplete(
-            (answer, failure) -> {
-              try {
-                if (failure == null) {
-                  check.accept(answer);
-                } else if (!(expectsFaults
-                    && ExceptionCauses.unwrapped(failure) instanceof RaftException)) {
-                  throw new AssertionError(
-                      question + " on " + host + " has failed: " + failure, failure);
-                }
-              } catch (AssertionError | RuntimeException e) {
-                hosts.world().fail(e);
-              }
-            });
+        .whenComplete((answer, failure) -> {
+          try {
+            if (failure == null) {
+              check.accept(answer);
+            } else if (!(expectsFaults
+                && ExceptionCauses.unwrapped(failure) instanceof RaftException)) {
+              throw new AssertionError(
+                  question + " on " + host + " has failed: " + failure, failure);
+            }
+          } catch (AssertionError | RuntimeException e) {
+            hosts.world().fail(e);
+          }
+        });
   }
 }

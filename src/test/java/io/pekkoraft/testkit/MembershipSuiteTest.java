@@ -114,11 +114,10 @@ class MembershipSuiteTest {
         () -> {
           cluster
               .lastLeader()
-              .ifPresent(
-                  leader -> {
-                    cluster.crash(leader);
-                    cluster.later(Duration.ofMillis(150), () -> cluster.start(leader));
-                  });
+              .ifPresent(leader -> {
+                cluster.crash(leader);
+                cluster.later(Duration.ofMillis(150), () -> cluster.start(leader));
+              });
           if (times > 1) {
             crashLeaders(cluster, times - 1);
           }

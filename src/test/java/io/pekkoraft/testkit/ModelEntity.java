@@ -121,13 +121,12 @@ final class ModelEntity {
         Duration.ZERO,
         () ->
             old.stop()
-                .thenRun(
-                    () -> {
-                      if (actor == old && !isOperatorAtWork) {
-                        actor = new Activation(this, load, old.host);
-                        actor.send(write);
-                      }
-                    }));
+                .thenRun(() -> {
+                  if (actor == old && !isOperatorAtWork) {
+                    actor = new Activation(this, load, old.host);
+                    actor.send(write);
+                  }
+                }));
   }
 
   /** The last write waits for a deletion of the state, which the actor itself does not. */
@@ -170,16 +169,15 @@ final class ModelEntity {
     var writes = next(Written.NOTHING, 1, new Write(kind == Kind.STATE ? 1 : 2, 20));
     var events =
         writes.stream()
-            .map(
-                it ->
-                    new EventRecord(
-                        it.number(),
-                        0,
-                        "w",
-                        codec.encodeAsync(it).join(),
-                        "",
-                        Optional.empty(),
-                        Set.of(TAG)))
+            .map(it ->
+                new EventRecord(
+                    it.number(),
+                    0,
+                    "w",
+                    codec.encodeAsync(it).join(),
+                    "",
+                    Optional.empty(),
+                    Set.of(TAG)))
             .toList();
     IdRequest<?> request =
         kind == Kind.STATE

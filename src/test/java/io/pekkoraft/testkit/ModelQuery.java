@@ -146,10 +146,9 @@ record ModelQuery(String name, boolean isOfStates, Predicate<ModelEntity> filter
 
   private static Source<Element, NotUsed> elements(
       Namespace namespace, Source<EventEnvelope, NotUsed> events) {
-    return events.map(
-        it ->
-            new Element(
-                namespace.qualify(it.persistenceId()), it.sequenceNr(), it.offset(), it.event()));
+    return events.map(it ->
+        new Element(
+            namespace.qualify(it.persistenceId()), it.sequenceNr(), it.offset(), it.event()));
   }
 
   private static boolean isInDefault(ModelEntity entity) {

@@ -63,11 +63,10 @@ class MutedNodesTest {
   @DisplayName("a run that passes logs only the lines of the test itself")
   void passes() {
     Simulation.of(Counter::new)
-        .run(
-            cluster -> {
-              isolateLeader(cluster);
-              root.warn("of the test");
-            });
+        .run(cluster -> {
+          isolateLeader(cluster);
+          root.warn("of the test");
+        });
 
     assertThat(lines).containsExactly("of the test");
   }
@@ -75,14 +74,12 @@ class MutedNodesTest {
   @Test
   @DisplayName("a run that fails logs the lines of its nodes once")
   void fails() {
-    assertThatThrownBy(
-            () ->
-                Simulation.of(Counter::new)
-                    .run(
-                        cluster -> {
-                          isolateLeader(cluster);
-                          throw new AssertionError("expected");
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(Counter::new)
+                .run(cluster -> {
+                  isolateLeader(cluster);
+                  throw new AssertionError("expected");
+                }))
         .hasMessageContaining("Seed 1 failed: expected");
 
     assertThat(lines).filteredOn(line -> line.contains("steps down")).hasSize(1);

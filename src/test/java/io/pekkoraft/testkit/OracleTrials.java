@@ -72,40 +72,33 @@ final class OracleTrials {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.put(
         "Election Safety",
-        trial(
-            oracles -> {
-              oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
-              oracles.sent(P3, P2, heartbeat(P3, 2, LogPosition.ORIGIN));
-            }));
+        trial(oracles -> {
+          oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
+          oracles.sent(P3, P2, heartbeat(P3, 2, LogPosition.ORIGIN));
+        }));
     trials.put(
         "one vote per term",
-        trial(
-            oracles -> {
-              oracles.synced(P1, new VoteCast(Term.of(1), P2));
-              oracles.sent(P1, P2, new VoteReply(P1, Term.of(1), true, Incarnation.of(1)));
-              oracles.synced(P1, new VoteCast(Term.of(1), P3));
-              oracles.sent(P1, P3, new VoteReply(P1, Term.of(1), true, Incarnation.of(1)));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, new VoteCast(Term.of(1), P2));
+          oracles.sent(P1, P2, new VoteReply(P1, Term.of(1), true, Incarnation.of(1)));
+          oracles.synced(P1, new VoteCast(Term.of(1), P3));
+          oracles.sent(P1, P3, new VoteReply(P1, Term.of(1), true, Incarnation.of(1)));
+        }));
     trials.put(
         "a vote is sent only when it is durable",
-        trial(
-            oracles ->
-                oracles.sent(P1, P2, new VoteReply(P1, Term.of(1), true, Incarnation.of(1)))));
+        trial(oracles ->
+            oracles.sent(P1, P2, new VoteReply(P1, Term.of(1), true, Incarnation.of(1)))));
     trials.put(
         "a candidate's own vote is durable",
-        trial(
-            oracles ->
-                oracles.sent(P1, P2, new RequestVote(P1, Term.of(1), LogPosition.ORIGIN, false))));
+        trial(oracles ->
+            oracles.sent(P1, P2, new RequestVote(P1, Term.of(1), LogPosition.ORIGIN, false))));
     trials.put(
         "a peer never acts in an older term",
-        trial(
-            oracles -> {
-              oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
-              oracles.sent(
-                  P1,
-                  P2,
-                  new AppendAccepted(P1, Term.of(1), LogIndex.ZERO, 0, Incarnation.of(1), 1));
-            }));
+        trial(oracles -> {
+          oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
+          oracles.sent(
+              P1, P2, new AppendAccepted(P1, Term.of(1), LogIndex.ZERO, 0, Incarnation.of(1), 1));
+        }));
     return trials;
   }
 
@@ -113,79 +106,71 @@ final class OracleTrials {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.put(
         "an acknowledgement is sent only when it is durable",
-        trial(
-            oracles ->
-                oracles.sent(
-                    P1,
-                    P2,
-                    new AppendAccepted(P1, Term.of(1), LogIndex.of(1), 0, Incarnation.of(1), 1))));
+        trial(oracles ->
+            oracles.sent(
+                P1,
+                P2,
+                new AppendAccepted(P1, Term.of(1), LogIndex.of(1), 0, Incarnation.of(1), 1))));
     trials.put(
         "an installed snapshot is durable",
-        trial(
-            oracles -> {
-              var meta =
-                  new SnapshotMeta(new LogPosition(Term.of(1), LogIndex.of(5)), Bytes.EMPTY, 0, 0);
-              var range = new ChunkRange(new SnapshotTransfer(Term.of(1), 1), 0, 0, 0);
-              var chunk = SnapshotChunk.of(meta, range, Bytes.EMPTY);
-              oracles.sent(P2, P1, new InstallSnapshot(P2, Term.of(1), chunk));
-              oracles.sent(
-                  P1,
-                  P2,
-                  new InstallSnapshotReply(
-                      P1, Term.of(1), SnapshotReceiver.replyInstalled(chunk), Incarnation.of(1)));
-            }));
+        trial(oracles -> {
+          var meta =
+              new SnapshotMeta(new LogPosition(Term.of(1), LogIndex.of(5)), Bytes.EMPTY, 0, 0);
+          var range = new ChunkRange(new SnapshotTransfer(Term.of(1), 1), 0, 0, 0);
+          var chunk = SnapshotChunk.of(meta, range, Bytes.EMPTY);
+          oracles.sent(P2, P1, new InstallSnapshot(P2, Term.of(1), chunk));
+          oracles.sent(
+              P1,
+              P2,
+              new InstallSnapshotReply(
+                  P1, Term.of(1), SnapshotReceiver.replyInstalled(chunk), Incarnation.of(1)));
+        }));
     trials.put(
         "a log has only requested entries",
         trial(oracles -> oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))))));
     trials.put(
         "Leader Completeness",
-        trial(
-            oracles -> {
-              oracles.sent(P1, P2, heartbeat(P1, 1, LogPosition.ORIGIN));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.sent(P3, P2, heartbeat(P3, 3, new LogPosition(Term.of(2), LogIndex.of(1))));
-            }));
+        trial(oracles -> {
+          oracles.sent(P1, P2, heartbeat(P1, 1, LogPosition.ORIGIN));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.sent(P3, P2, heartbeat(P3, 3, new LogPosition(Term.of(2), LogIndex.of(1))));
+        }));
     trials.put(
         "Log Matching",
-        trial(
-            oracles -> {
-              oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))));
-              oracles.synced(P1, appended(2, LogEntry.noOp(Term.of(3))));
-              oracles.synced(P2, appended(1, LogEntry.noOp(Term.of(2))));
-              oracles.synced(P2, appended(2, LogEntry.noOp(Term.of(3))));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))));
+          oracles.synced(P1, appended(2, LogEntry.noOp(Term.of(3))));
+          oracles.synced(P2, appended(1, LogEntry.noOp(Term.of(2))));
+          oracles.synced(P2, appended(2, LogEntry.noOp(Term.of(3))));
+        }));
     trials.put(
         "a log has no gaps",
         trial(oracles -> oracles.synced(P1, appended(2, LogEntry.noOp(Term.of(1))))));
     trials.put(
         "no committed entry is truncated",
-        trial(
-            oracles -> {
-              oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))));
-              oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.synced(P1, new LogTruncated(LogIndex.of(1)));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))));
+          oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.synced(P1, new LogTruncated(LogIndex.of(1)));
+        }));
     trials.put(
         "terms never decrease",
-        trial(
-            oracles -> {
-              oracles.synced(P1, new TermStarted(Term.of(2)));
-              oracles.synced(P1, new TermStarted(Term.of(1)));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, new TermStarted(Term.of(2)));
+          oracles.synced(P1, new TermStarted(Term.of(1)));
+        }));
     trials.put(
         "the commit index never decreases",
-        trial(
-            oracles -> {
-              oracles.sent(P1, P2, heartbeatWithCommitIndex(5));
-              oracles.sent(P1, P2, heartbeatWithCommitIndex(4));
-            }));
+        trial(oracles -> {
+          oracles.sent(P1, P2, heartbeatWithCommitIndex(5));
+          oracles.sent(P1, P2, heartbeatWithCommitIndex(4));
+        }));
     trials.put(
         "a committed entry is on the disks of a quorum",
-        trial(
-            oracles -> {
-              oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, appended(1, LogEntry.noOp(Term.of(1))));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+        }));
     return trials;
   }
 
@@ -193,76 +178,69 @@ final class OracleTrials {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.put(
         "the handler is not deterministic",
-        trial(
-            oracles -> {
-              var commandHistory = CommandHistory.none().append(LogIndex.of(1), new Mark("x"));
-              var format = SnapshotFormat.<Object>serialized(null);
-              var stateOfP1 = 978L;
-              var differentStateOfP2 = 315L;
-              oracles
-                  .states()
-                  .applied(
-                      P1,
-                      LogIndex.of(1),
-                      new Mark("x"),
-                      new ObservedStateMachine.ObservedState<>(stateOfP1, commandHistory),
-                      format);
-              oracles
-                  .states()
-                  .applied(
-                      P2,
-                      LogIndex.of(1),
-                      new Mark("x"),
-                      new ObservedStateMachine.ObservedState<>(differentStateOfP2, commandHistory),
-                      format);
-            }));
+        trial(oracles -> {
+          var commandHistory = CommandHistory.none().append(LogIndex.of(1), new Mark("x"));
+          var format = SnapshotFormat.<Object>serialized(null);
+          var stateOfP1 = 978L;
+          var differentStateOfP2 = 315L;
+          oracles
+              .states()
+              .applied(
+                  P1,
+                  LogIndex.of(1),
+                  new Mark("x"),
+                  new ObservedStateMachine.ObservedState<>(stateOfP1, commandHistory),
+                  format);
+          oracles
+              .states()
+              .applied(
+                  P2,
+                  LogIndex.of(1),
+                  new Mark("x"),
+                  new ObservedStateMachine.ObservedState<>(differentStateOfP2, commandHistory),
+                  format);
+        }));
     trials.put(
         "terms, commit index and applied index never decrease",
-        trial(
-            oracles -> {
-              oracles.reported(status(Term.of(2), LogIndex.of(2)));
-              oracles.reported(status(Term.of(2), LogIndex.of(1)));
-            }));
+        trial(oracles -> {
+          oracles.reported(status(Term.of(2), LogIndex.of(2)));
+          oracles.reported(status(Term.of(2), LogIndex.of(1)));
+        }));
     trials.put(
         "State Machine Safety",
-        trial(
-            oracles -> {
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("y"));
-            }));
+        trial(oracles -> {
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("y"));
+        }));
     trials.put(
         "no entry is skipped",
-        trial(
-            oracles -> {
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("y"));
-              oracles.applied(P2, LogIndex.of(2), Term.of(1), new Mark("y"));
-            }));
+        trial(oracles -> {
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("y"));
+          oracles.applied(P2, LogIndex.of(2), Term.of(1), new Mark("y"));
+        }));
     trials.put(
         "no entry is skipped: p2 skipped 1",
-        trial(
-            oracles -> {
-              oracles.applied(P2, LogIndex.of(2), Term.of(1), new Mark("y"));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-            }));
+        trial(oracles -> {
+          oracles.applied(P2, LogIndex.of(2), Term.of(1), new Mark("y"));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+        }));
     trials.put(
         "a command of a session takes effect once",
-        trial(
-            oracles -> {
-              var number = new SerialNumber(SessionId.of(1), 1, 1);
-              var command = new SessionEntry.Command(number, Bytes.EMPTY).toLogEntry(Term.of(1));
-              oracles.synced(P1, appended(1, command));
-              oracles.synced(P1, appended(2, command));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("x"));
-            }));
+        trial(oracles -> {
+          var number = new SerialNumber(SessionId.of(1), 1, 1);
+          var command = new SessionEntry.Command(number, Bytes.EMPTY).toLogEntry(Term.of(1));
+          oracles.synced(P1, appended(1, command));
+          oracles.synced(P1, appended(2, command));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("x"));
+        }));
     trials.put(
         "each entry is applied once",
-        trial(
-            oracles -> {
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-            }));
+        trial(oracles -> {
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+        }));
     trials.putAll(snapshots());
     return trials;
   }
@@ -271,30 +249,23 @@ final class OracleTrials {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.put(
         "p2 has a snapshot of other commands",
-        trial(
-            oracles -> {
-              var first = LogIndex.of(1);
-              oracles
-                  .applied()
-                  .wroteSnapshot(P1, CommandHistory.none().append(first, new Mark("x")));
-              oracles
-                  .applied()
-                  .wroteSnapshot(P2, CommandHistory.none().append(first, new Mark("y")));
-            }));
+        trial(oracles -> {
+          var first = LogIndex.of(1);
+          oracles.applied().wroteSnapshot(P1, CommandHistory.none().append(first, new Mark("x")));
+          oracles.applied().wroteSnapshot(P2, CommandHistory.none().append(first, new Mark("y")));
+        }));
     trials.put(
         "a state is never replaced by an older one",
-        trial(
-            oracles -> {
-              oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("x"));
-              oracles.applied().restored(P1, new LogPosition(Term.of(1), LogIndex.of(1)));
-            }));
+        trial(oracles -> {
+          oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("x"));
+          oracles.applied().restored(P1, new LogPosition(Term.of(1), LogIndex.of(1)));
+        }));
     trials.put(
         "a snapshot has only committed entries",
-        trial(
-            oracles -> {
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.applied().restored(P2, new LogPosition(Term.of(2), LogIndex.of(1)));
-            }));
+        trial(oracles -> {
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+          oracles.applied().restored(P2, new LogPosition(Term.of(2), LogIndex.of(1)));
+        }));
     return trials;
   }
 
@@ -303,60 +274,53 @@ final class OracleTrials {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.put(
         "a group is founded once",
-        trial(
-            oracles -> {
-              var founders = Configuration.of(List.of(P1, P2, P3));
-              oracles.synced(P1, new GroupJoined(GroupId.of(1), founders));
-              oracles.synced(P2, new GroupJoined(GroupId.of(2), founders));
-            }));
+        trial(oracles -> {
+          var founders = Configuration.of(List.of(P1, P2, P3));
+          oracles.synced(P1, new GroupJoined(GroupId.of(1), founders));
+          oracles.synced(P2, new GroupJoined(GroupId.of(2), founders));
+        }));
     trials.put(
         "each configuration is a legal successor of the previous one",
         trial(
             oracles -> oracles.synced(P1, appended(1, configurationEntry(1, joint.leaveJoint())))));
     trials.put(
         "one change at a time",
-        trial(
-            oracles -> {
-              oracles.sent(P1, P2, appendConfigurationAt(1, joint));
-              oracles.sent(P1, P2, appendConfigurationAt(2, joint.leaveJoint()));
-            }));
+        trial(oracles -> {
+          oracles.sent(P1, P2, appendConfigurationAt(1, joint));
+          oracles.sent(P1, P2, appendConfigurationAt(2, joint.leaveJoint()));
+        }));
     trials.put(
         "no change before an entry of the leader's term is committed",
-        trial(
-            oracles -> {
-              oracles.published(becameLeader(P1, 1));
-              oracles.sent(P1, P2, appendConfigurationAt(1, joint));
-            }));
+        trial(oracles -> {
+          oracles.published(becameLeader(P1, 1));
+          oracles.sent(P1, P2, appendConfigurationAt(1, joint));
+        }));
     trials.put(
         "a leader is elected by a quorum of the configuration in its log",
-        trial(
-            oracles -> {
-              oracles.synced(P1, appended(1, configurationEntry(1, joint)));
-              voteInTerm2(oracles, P1, P1);
-              voteInTerm2(oracles, P2, P1);
-              oracles.published(becameLeader(P1, 2));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, appended(1, configurationEntry(1, joint)));
+          voteInTerm2(oracles, P1, P1);
+          voteInTerm2(oracles, P2, P1);
+          oracles.published(becameLeader(P1, 2));
+        }));
     trials.put(
         "of a quorum: 1@1 is only on the disks of [p1, p2]",
-        trial(
-            oracles -> {
-              oracles.synced(P1, appended(1, configurationEntry(1, joint)));
-              oracles.synced(P2, appended(1, configurationEntry(1, joint)));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-            }));
+        trial(oracles -> {
+          oracles.synced(P1, appended(1, configurationEntry(1, joint)));
+          oracles.synced(P2, appended(1, configurationEntry(1, joint)));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+        }));
     trials.put(
         "of a quorum: 1@1 is only on the disks of [p1, p3]",
-        trial(
-            oracles -> {
-              // The disk of p3 does not count, because its incarnation is not the recorded one.
-              var recorded =
-                  Configuration.of(List.of(P1, P2, P3))
-                      .withIncarnations(Map.of(P3, Incarnation.of(3)));
-              oracles.synced(P3, new PeerCreated(Incarnation.of(33)));
-              oracles.synced(P1, appended(1, configurationEntry(1, recorded)));
-              oracles.synced(P3, appended(1, configurationEntry(1, recorded)));
-              oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-            }));
+        trial(oracles -> {
+          // The disk of p3 does not count, because its incarnation is not the recorded one.
+          var recorded =
+              Configuration.of(List.of(P1, P2, P3)).withIncarnations(Map.of(P3, Incarnation.of(3)));
+          oracles.synced(P3, new PeerCreated(Incarnation.of(33)));
+          oracles.synced(P1, appended(1, configurationEntry(1, recorded)));
+          oracles.synced(P3, appended(1, configurationEntry(1, recorded)));
+          oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
+        }));
     return trials;
   }
 
@@ -393,19 +357,18 @@ final class OracleTrials {
    * older than the term in which the entry was committed.
    */
   static Supplier<String> legalTruncation() {
-    return trial(
-        oracles -> {
-          for (var i = 0; i < 3; i++) {
-            oracles.countRequest();
-          }
-          for (var peer : List.of(P1, P2, P3)) {
-            oracles.synced(peer, appended(1, LogEntry.noOp(Term.of(1))));
-          }
-          oracles.sent(P3, P2, heartbeat(P3, 3, new LogPosition(Term.of(1), LogIndex.of(1))));
-          oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("x"));
-          oracles.synced(P1, new TermStarted(Term.of(2)));
-          oracles.synced(P1, new LogTruncated(LogIndex.of(1)));
-        });
+    return trial(oracles -> {
+      for (var i = 0; i < 3; i++) {
+        oracles.countRequest();
+      }
+      for (var peer : List.of(P1, P2, P3)) {
+        oracles.synced(peer, appended(1, LogEntry.noOp(Term.of(1))));
+      }
+      oracles.sent(P3, P2, heartbeat(P3, 3, new LogPosition(Term.of(1), LogIndex.of(1))));
+      oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("x"));
+      oracles.synced(P1, new TermStarted(Term.of(2)));
+      oracles.synced(P1, new LogTruncated(LogIndex.of(1)));
+    });
   }
 
   private static Supplier<String> trial(Consumer<Oracles> events) {

@@ -47,12 +47,11 @@ final class OrderOracle {
   }
 
   void requireCausalOrder() {
-    causes.forEach(
-        (effect, cause) ->
-            assertThat(offsets.getOrDefault(effect, Long.MAX_VALUE))
-                .as(
-                    "the offset of the write %d, which was sent after %d was acknowledged",
-                    effect, cause)
-                .isGreaterThan(offsets.getOrDefault(cause, 0L)));
+    causes.forEach((effect, cause) ->
+        assertThat(offsets.getOrDefault(effect, Long.MAX_VALUE))
+            .as(
+                "the offset of the write %d, which was sent after %d was acknowledged",
+                effect, cause)
+            .isGreaterThan(offsets.getOrDefault(cause, 0L)));
   }
 }

@@ -129,11 +129,10 @@ class PlacementChaosTest {
           load.finish();
 
           assertThat(hosts.all())
-              .allSatisfy(
-                  host ->
-                      assertThat(hosts.groupsOn(host))
-                          .filteredOn(group -> !group.equals(PlacementTable.GROUP))
-                          .hasSize(1));
+              .allSatisfy(host ->
+                  assertThat(hosts.groupsOn(host))
+                      .filteredOn(group -> !group.equals(PlacementTable.GROUP))
+                      .hasSize(1));
         });
   }
 
@@ -182,10 +181,9 @@ class PlacementChaosTest {
           hosts.world().runUntil(() -> hosts.table().version() > 0, HALF_A_MINUTE.toNanos());
           var founder =
               hosts.all().stream()
-                  .filter(
-                      host ->
-                          !hosts.groupsOn(host).isEmpty()
-                              && !hosts.groupsOn(host).contains(PlacementTable.GROUP))
+                  .filter(host ->
+                      !hosts.groupsOn(host).isEmpty()
+                          && !hosts.groupsOn(host).contains(PlacementTable.GROUP))
                   .findFirst()
                   .orElseThrow();
 

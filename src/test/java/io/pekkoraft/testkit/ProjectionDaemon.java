@@ -44,11 +44,10 @@ final class ProjectionDaemon {
                 system.systemActorOf(
                     ProjectionBehavior.create(projection.apply(next)), name, Props.empty()),
             process::execute);
-    actor.exceptionally(
-        failure -> {
-          hosts.world().fail(failure);
-          return null;
-        });
+    actor.exceptionally(failure -> {
+      hosts.world().fail(failure);
+      return null;
+    });
   }
 
   private void keepAlive() {

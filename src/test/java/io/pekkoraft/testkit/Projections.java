@@ -121,16 +121,15 @@ final class Projections {
       var after = owner.last();
       this.owner = owner;
       this.process = host.process();
-      process.execute(
-          () ->
-              owner
-                  .query
-                  .opener()
-                  .open(process.system(), after, owner.isLive)
-                  .via(killSwitch.flow())
-                  .mapAsync(1, this::received)
-                  .runWith(Sink.ignore(), process.system())
-                  .whenCompleteAsync((done, failure) -> ended(failure), process::execute));
+      process.execute(() ->
+          owner
+              .query
+              .opener()
+              .open(process.system(), after, owner.isLive)
+              .via(killSwitch.flow())
+              .mapAsync(1, this::received)
+              .runWith(Sink.ignore(), process.system())
+              .whenCompleteAsync((done, failure) -> ended(failure), process::execute));
     }
 
     void cancel() {
@@ -184,12 +183,11 @@ final class Projections {
       owner.require(!owner.isLive, "has ended", "by itself");
       owner
           .lacking(before)
-          .forEach(
-              it ->
-                  owner.require(
-                      delivered.getOrDefault(it, 0L) >= before.get(it).highest(),
-                      "has ended without a write of",
-                      it));
+          .forEach(it ->
+              owner.require(
+                  delivered.getOrDefault(it, 0L) >= before.get(it).highest(),
+                  "has ended without a write of",
+                  it));
       owner.hasReachedEnd = true;
     }
   }

@@ -78,11 +78,10 @@ final class RecoveryOperator {
 
   /** Starts the lost hosts against the warning of the command, unless their disks are gone. */
   void startLostNodes() {
-    lost.forEach(
-        (host, dataDir) -> {
-          haveLostNodesRun |= host.dataDirId().equals(dataDir);
-          host.start();
-        });
+    lost.forEach((host, dataDir) -> {
+      haveLostNodesRun |= host.dataDirId().equals(dataDir);
+      host.start();
+    });
   }
 
   List<Host> survivors() {
@@ -116,14 +115,13 @@ final class RecoveryOperator {
     var confirmation = oracle.confirmed(proposal.plan());
     return server
         .operate(it -> it.recovery().recover(proposal.named(), proposal.plan().id()))
-        .whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                oracle.succeeded(confirmation);
-              } else if (ExceptionCauses.reasonOf(failure).contains("Nothing was changed")) {
-                oracle.rejected(confirmation);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure == null) {
+            oracle.succeeded(confirmation);
+          } else if (ExceptionCauses.reasonOf(failure).contains("Nothing was changed")) {
+            oracle.rejected(confirmation);
+          }
+        });
   }
 
   void declareLost(Host server, String node) {
@@ -147,12 +145,11 @@ final class RecoveryOperator {
   void followGuide() {
     hosts.faults().awaitEnd();
     hosts.record("the operator follows the guide");
-    lost.forEach(
-        (host, dataDir) -> {
-          if (host.dataDirId().equals(dataDir)) {
-            host.loseDisk();
-          }
-        });
+    lost.forEach((host, dataDir) -> {
+      if (host.dataDirId().equals(dataDir)) {
+        host.loseDisk();
+      }
+    });
     oracle.lostNodesHaveStopped(lostSince, haveLostNodesRun);
     hosts.network().heal();
     survivors().forEach(Host::start);

@@ -156,16 +156,15 @@ final class RecoveryOracle {
             1, trueTime().toEpochMilli(), "writer", payload, "", Optional.empty(), Set.of());
     var sentAt = now();
     host.ask(new Append(id, 0, List.of(event)))
-        .thenRun(
-            () ->
-                writes.add(
-                    new Write(
-                        number,
-                        id,
-                        Placement.groupName(group),
-                        new Period(sentAt, now()),
-                        trueTime(),
-                        host.ask(new Replay(id, 1, 1, 1)).thenApply(it -> it.offsets().get(0)))));
+        .thenRun(() ->
+            writes.add(
+                new Write(
+                    number,
+                    id,
+                    Placement.groupName(group),
+                    new Period(sentAt, now()),
+                    trueTime(),
+                    host.ask(new Replay(id, 1, 1, 1)).thenApply(it -> it.offsets().get(0)))));
   }
 
   private void draw(Host host, RaftGroup machine) {
@@ -322,9 +321,8 @@ final class RecoveryOracle {
     return confirmations.stream()
         .filter(it -> drawn.period().from() <= it.endedAt || isWarnedOf(drawn.period()))
         .flatMap(it -> it.of(MACHINE_GROUP).stream())
-        .anyMatch(
-            it ->
-                it.damaged()
-                    || it.last().filter(last -> last.isAtLeastAsUpToDateAs(position)).isEmpty());
+        .anyMatch(it ->
+            it.damaged()
+                || it.last().filter(last -> last.isAtLeastAsUpToDateAs(position)).isEmpty());
   }
 }

@@ -118,11 +118,10 @@ public final class RepairCommandScenarios {
   private void cleanUp(Host server, CleanupScope cleanup) {
     operator
         .preview(server, cleanup)
-        .ifPresent(
-            preview -> {
-              previews.add(preview);
-              operator.confirm(random.nextBoolean() ? server : hosts.anyOf(hosts.all()), preview);
-            });
+        .ifPresent(preview -> {
+          previews.add(preview);
+          operator.confirm(random.nextBoolean() ? server : hosts.anyOf(hosts.all()), preview);
+        });
   }
 
   private void deleteAndUndelete(Host server, String id) {

@@ -78,19 +78,12 @@ final class RepairLoad {
     var writer = "writer " + lastText;
     var payload = StoredEntity.payloadOf(text);
     return host.ask(new Inspect(id))
-        .thenCompose(
-            entity -> {
-              var event =
-                  new EventRecord(
-                      entity.highest() + 1,
-                      now(host),
-                      writer,
-                      payload,
-                      "",
-                      Optional.empty(),
-                      Set.of());
-              return write(host, text, new Append(id, entity.highest(), List.of(event)));
-            });
+        .thenCompose(entity -> {
+          var event =
+              new EventRecord(
+                  entity.highest() + 1, now(host), writer, payload, "", Optional.empty(), Set.of());
+          return write(host, text, new Append(id, entity.highest(), List.of(event)));
+        });
   }
 
   CompletableFuture<Void> saveState(Host host, String id) {
@@ -106,17 +99,15 @@ final class RepairLoad {
   /** Reads the events, and saves a snapshot of them after a delay. */
   CompletableFuture<Void> saveSnapshot(Host host, String id, Duration delay) {
     return host.ask(new Inspect(id))
-        .thenCompose(
-            entity ->
-                host.ask(TestEvents.replay(id, 1))
-                    .thenCompose(
-                        page -> {
-                          var delayed = new CompletableFuture<Void>();
-                          if (!page.events().isEmpty()) {
-                            hosts.later(delay, () -> delayed.complete(null));
-                          }
-                          return delayed.thenCompose(done -> saveSnapshot(host, entity, page));
-                        }));
+        .thenCompose(entity ->
+            host.ask(TestEvents.replay(id, 1))
+                .thenCompose(page -> {
+                  var delayed = new CompletableFuture<Void>();
+                  if (!page.events().isEmpty()) {
+                    hosts.later(delay, () -> delayed.complete(null));
+                  }
+                  return delayed.thenCompose(done -> saveSnapshot(host, entity, page));
+                }));
   }
 
   private CompletableFuture<Void> saveSnapshot(Host host, EntityInventory entity, EventPage page) {

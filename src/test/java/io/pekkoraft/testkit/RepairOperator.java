@@ -158,12 +158,11 @@ final class RepairOperator {
             server,
             "previews " + cleanup,
             store -> CleanupRun.previewAll(runOf(server, cleanup, store)::preview))
-        .map(
-            report ->
-                new Preview(
-                    cleanup,
-                    report,
-                    RepairLoad.IDS.stream().collect(Collectors.toMap(id -> id, oracle::entity))));
+        .map(report ->
+            new Preview(
+                cleanup,
+                report,
+                RepairLoad.IDS.stream().collect(Collectors.toMap(id -> id, oracle::entity))));
   }
 
   Optional<RepairReport> confirm(Host server, Preview preview) {

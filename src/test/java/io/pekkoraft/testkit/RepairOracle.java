@@ -259,16 +259,15 @@ final class RepairOracle {
 
   /** Requires that all replicas have the entities that the committed batches have left. */
   void requireEqualReplicas() {
-    entities.forEach(
-        (id, expected) -> {
-          var group = Placement.groupName(layout.numberOfId(id));
-          for (var host : hosts.all()) {
-            if (hosts.groupsOn(host).contains(group)) {
-              assertThat(hosts.resultOf(host.readReplica(group, it -> StoredEntity.read(id, it))))
-                  .as("%s on %s", id, host)
-                  .contains(expected);
-            }
-          }
-        });
+    entities.forEach((id, expected) -> {
+      var group = Placement.groupName(layout.numberOfId(id));
+      for (var host : hosts.all()) {
+        if (hosts.groupsOn(host).contains(group)) {
+          assertThat(hosts.resultOf(host.readReplica(group, it -> StoredEntity.read(id, it))))
+              .as("%s on %s", id, host)
+              .contains(expected);
+        }
+      }
+    });
   }
 }

@@ -80,12 +80,11 @@ final class RestoredDirectory {
   /** A failed restore deletes only the real files, which would include the databases. */
   void dropDatabasesIfDeleted() {
     if (Files.notExists(path) && !files.list(path).isEmpty()) {
-      files.reliably(
-          () -> {
-            files.delete(path);
-            files.sync(path.getParent());
-            return path;
-          });
+      files.reliably(() -> {
+        files.delete(path);
+        files.sync(path.getParent());
+        return path;
+      });
     }
   }
 
@@ -160,16 +159,14 @@ final class RestoredDirectory {
     files.losePower();
     copyDatabasesTo(SimulatedStore.on(disk).files());
     journal()
-        .ifPresent(
-            journal -> {
-              snapshots.putAll(journal.snapshots);
-              journal.firstEvents.forEach(
-                  (key, event) ->
-                      disk.addJournal(
-                          PeerPersistence.persistenceId(key.group(), key.peer()),
-                          List.of(event, new PeerEvent.Completeness(true, 0)),
-                          SerializationExtension.get(serializers)));
-            });
+        .ifPresent(journal -> {
+          snapshots.putAll(journal.snapshots);
+          journal.firstEvents.forEach((key, event) ->
+              disk.addJournal(
+                  PeerPersistence.persistenceId(key.group(), key.peer()),
+                  List.of(event, new PeerEvent.Completeness(true, 0)),
+                  SerializationExtension.get(serializers)));
+        });
   }
 
   /** False if the node joins its cluster without data. */
@@ -192,30 +189,28 @@ final class RestoredDirectory {
    * The last step of a restore moves only real files, so the store may still be in a subdirectory.
    */
   private void copyDatabasesTo(SimulatedFiles target) {
-    target.reliably(
-        () -> {
-          files
-              .allFiles()
-              .forEach(
-                  (file, content) -> {
-                    if (!file.startsWith(path)) {
-                      return;
-                    }
-                    var relative = path.relativize(file);
-                    for (var depth = 0; depth < relative.getNameCount() - 1; depth++) {
-                      if (relative.getName(depth).toString().equals(StorageEngine.DIRECTORY)) {
-                        var copy =
-                            SimulatedStore.DIRECTORY.resolve(
-                                relative.subpath(depth + 1, relative.getNameCount()));
-                        target.createDirectory(copy.getParent());
-                        target.append(copy, Bytes.wrap(content));
-                        target.sync(copy);
-                        target.sync(copy.getParent());
-                        return;
-                      }
-                    }
-                  });
-          return target;
-        });
+    target.reliably(() -> {
+      files
+          .allFiles()
+          .forEach((file, content) -> {
+            if (!file.startsWith(path)) {
+              return;
+            }
+            var relative = path.relativize(file);
+            for (var depth = 0; depth < relative.getNameCount() - 1; depth++) {
+              if (relative.getName(depth).toString().equals(StorageEngine.DIRECTORY)) {
+                var copy =
+                    SimulatedStore.DIRECTORY.resolve(
+                        relative.subpath(depth + 1, relative.getNameCount()));
+                target.createDirectory(copy.getParent());
+                target.append(copy, Bytes.wrap(content));
+                target.sync(copy);
+                target.sync(copy.getParent());
+                return;
+              }
+            }
+          });
+      return target;
+    });
   }
 }

@@ -182,17 +182,15 @@ public final class ShelfLoad {
   /** The page takes four replies. A read may fail during a fault, but must not be wrong. */
   private void readPanels(Host host) {
     host.request(() -> readerOn(host).page(Shelving.PANELS.byKey(), 100))
-        .thenAccept(
-            page -> {
-              var paints = page.rows().stream().map(it -> it.value().split(" ", 2)[0]).toList();
-              if (!paints.isEmpty()
-                  && Collections.frequency(paints, paints.get(0)) != Shelving.PANEL_COUNT) {
-                hosts
-                    .world()
-                    .fail(
-                        new AssertionError(host + " has read a part of a large change: " + paints));
-              }
-            });
+        .thenAccept(page -> {
+          var paints = page.rows().stream().map(it -> it.value().split(" ", 2)[0]).toList();
+          if (!paints.isEmpty()
+              && Collections.frequency(paints, paints.get(0)) != Shelving.PANEL_COUNT) {
+            hosts
+                .world()
+                .fail(new AssertionError(host + " has read a part of a large change: " + paints));
+          }
+        });
   }
 
   private static ViewReader<Void> readerOn(Host host) {

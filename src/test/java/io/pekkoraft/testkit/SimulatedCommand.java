@@ -205,11 +205,10 @@ final class SimulatedCommand<R> {
 
     private void change(String name, Runnable operation) {
       requireWritable(name);
-      request(
-          () -> {
-            operation.run();
-            return name;
-          });
+      request(() -> {
+        operation.run();
+        return name;
+      });
     }
 
     @Override

@@ -119,11 +119,10 @@ final class SimulatedEngine implements StorageEngine {
   }
 
   private void change(Runnable operation) {
-    files.writing(
-        () -> {
-          requireSound();
-          operation.run();
-        });
+    files.writing(() -> {
+      requireSound();
+      operation.run();
+    });
   }
 
   private static byte[] key(KeySpace space, byte[] key) {
@@ -177,28 +176,26 @@ final class SimulatedEngine implements StorageEngine {
             steps.add(() -> keys.forEach(key -> store(key, Optional.empty())));
           }
         });
-    change(
-        () -> {
-          lastWrite++;
-          steps.forEach(Runnable::run);
-          if (files.flushesByItself()) {
-            flush();
-          }
-        });
+    change(() -> {
+      lastWrite++;
+      steps.forEach(Runnable::run);
+      if (files.flushesByItself()) {
+        flush();
+      }
+    });
   }
 
   @Override
   public void flush() {
-    change(
-        () -> {
-          if (unflushed.size() > 0) {
-            addTables(manifest.tables(), List.of(unflushed));
-            unflushed = new SimulatedTable();
-            if (++flushes % FLUSHES_PER_COMPACTION == 0) {
-              rewrite();
-            }
-          }
-        });
+    change(() -> {
+      if (unflushed.size() > 0) {
+        addTables(manifest.tables(), List.of(unflushed));
+        unflushed = new SimulatedTable();
+        if (++flushes % FLUSHES_PER_COMPACTION == 0) {
+          rewrite();
+        }
+      }
+    });
   }
 
   private void addTables(List<StoredFile> kept, List<SimulatedTable> added) {
@@ -220,15 +217,14 @@ final class SimulatedEngine implements StorageEngine {
 
   @Override
   public BooleanSupplier rewrite() {
-    change(
-        () -> {
-          var old = manifest.tables();
-          old.forEach(this::verify);
-          addTables(List.of(), visibleValues());
-          unflushed = new SimulatedTable();
-          old.forEach(table -> files.delete(directory.resolve(table.name())));
-          files.sync(directory);
-        });
+    change(() -> {
+      var old = manifest.tables();
+      old.forEach(this::verify);
+      addTables(List.of(), visibleValues());
+      unflushed = new SimulatedTable();
+      old.forEach(table -> files.delete(directory.resolve(table.name())));
+      files.sync(directory);
+    });
     return () -> true;
   }
 
@@ -260,14 +256,13 @@ final class SimulatedEngine implements StorageEngine {
   @Override
   public List<StoredFile> checkpoint(Path target) {
     var linked = new ArrayList<StoredFile>();
-    change(
-        () -> {
-          verifyManifest();
-          linked.addAll(manifest.tables());
-          linked.add(StoredFile.of(MANIFEST, contentOf(MANIFEST)));
-          linked.forEach(it -> files.link(directory.resolve(it.name()), target.resolve(it.name())));
-          files.sync(target);
-        });
+    change(() -> {
+      verifyManifest();
+      linked.addAll(manifest.tables());
+      linked.add(StoredFile.of(MANIFEST, contentOf(MANIFEST)));
+      linked.forEach(it -> files.link(directory.resolve(it.name()), target.resolve(it.name())));
+      files.sync(target);
+    });
     return linked;
   }
 
@@ -278,14 +273,13 @@ final class SimulatedEngine implements StorageEngine {
 
   @Override
   public void verify(StoredFile table) {
-    files.reading(
-        () -> {
-          if (tables().contains(table)
-              && !StoredFile.of(table.name(), contentOf(table.name())).equals(table)) {
-            throw damaged(table.name() + " has a wrong checksum");
-          }
-          return this;
-        });
+    files.reading(() -> {
+      if (tables().contains(table)
+          && !StoredFile.of(table.name(), contentOf(table.name())).equals(table)) {
+        throw damaged(table.name() + " has a wrong checksum");
+      }
+      return this;
+    });
   }
 
   @Override
@@ -295,11 +289,10 @@ final class SimulatedEngine implements StorageEngine {
 
   @Override
   public long estimateSize(KeySpace space) {
-    return inMemory(
-        () ->
-            between(space, new byte[0], Optional.empty()).values().stream()
-                .mapToLong(values -> values.lastEntry().getValue().map(it -> it.length).orElse(0))
-                .sum());
+    return inMemory(() ->
+        between(space, new byte[0], Optional.empty()).values().stream()
+            .mapToLong(values -> values.lastEntry().getValue().map(it -> it.length).orElse(0))
+            .sum());
   }
 
   @Override
@@ -336,13 +329,12 @@ final class SimulatedEngine implements StorageEngine {
 
     @Override
     public void add(Consumer<BiConsumer<byte[], byte[]>> content) {
-      content.accept(
-          (key, value) -> {
-            if (entries.ceilingKey(key) != null) {
-              throw new Failure("The keys of a table must ascend.", null);
-            }
-            entries.put(key, value);
-          });
+      content.accept((key, value) -> {
+        if (entries.ceilingKey(key) != null) {
+          throw new Failure("The keys of a table must ascend.", null);
+        }
+        entries.put(key, value);
+      });
     }
 
     @Override

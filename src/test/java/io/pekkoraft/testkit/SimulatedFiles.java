@@ -231,28 +231,26 @@ public final class SimulatedFiles implements StoreFiles {
 
   @Override
   public void append(Path file, Bytes content) {
-    writing(
-        () -> {
-          if (find(file).isEmpty()) {
-            create(file, new Content());
-          }
-          var stored = contentOf(file);
-          var longer = ByteBuffer.allocate(stored.bytes.length + content.size());
-          content.copyTo(longer.put(stored.bytes));
-          stored.bytes = longer.array();
-        });
+    writing(() -> {
+      if (find(file).isEmpty()) {
+        create(file, new Content());
+      }
+      var stored = contentOf(file);
+      var longer = ByteBuffer.allocate(stored.bytes.length + content.size());
+      content.copyTo(longer.put(stored.bytes));
+      stored.bytes = longer.array();
+    });
   }
 
   @Override
   public void sync(Path path) {
-    writing(
-        () -> {
-          if (require(path) instanceof Directory directory) {
-            directory.sync();
-          } else {
-            contentOf(path).syncedSize = contentOf(path).bytes.length;
-          }
-        });
+    writing(() -> {
+      if (require(path) instanceof Directory directory) {
+        directory.sync();
+      } else {
+        contentOf(path).syncedSize = contentOf(path).bytes.length;
+      }
+    });
   }
 
   @Override
@@ -278,21 +276,20 @@ public final class SimulatedFiles implements StoreFiles {
 
   @Override
   public void rename(Path from, Path to) {
-    writing(
-        () -> {
-          var moved = require(from);
-          if (!list(to).isEmpty()) {
-            throw new StorageEngine.Failure("[" + to + "] is not empty.", null);
-          }
-          Consumer<Map<String, Entry>> add = entries -> entries.put(nameOf(to), moved);
-          Consumer<Map<String, Entry>> remove = entries -> entries.remove(nameOf(from));
-          if (parentOf(from) == parentOf(to)) {
-            parentOf(to).change(remove.andThen(add));
-          } else {
-            parentOf(to).change(add);
-            parentOf(from).change(remove);
-          }
-        });
+    writing(() -> {
+      var moved = require(from);
+      if (!list(to).isEmpty()) {
+        throw new StorageEngine.Failure("[" + to + "] is not empty.", null);
+      }
+      Consumer<Map<String, Entry>> add = entries -> entries.put(nameOf(to), moved);
+      Consumer<Map<String, Entry>> remove = entries -> entries.remove(nameOf(from));
+      if (parentOf(from) == parentOf(to)) {
+        parentOf(to).change(remove.andThen(add));
+      } else {
+        parentOf(to).change(add);
+        parentOf(from).change(remove);
+      }
+    });
   }
 
   /** Like a real deletion, it can fail after some files of a directory. */

@@ -335,20 +335,18 @@ final class SimulatedStandby {
                     .run(isForced));
     command
         .result()
-        .thenAccept(
-            decision -> {
-              founders = decision.cluster().directories().size();
-              var report = reportOf(decision, startedAt);
-              command.print("promoted: " + report + " " + decision.losses());
-              oracle.reported(report);
-            })
-        .exceptionally(
-            failure -> {
-              if (command.hasSucceeded()) {
-                hosts.world().fail(failure);
-              }
-              return null;
-            });
+        .thenAccept(decision -> {
+          founders = decision.cluster().directories().size();
+          var report = reportOf(decision, startedAt);
+          command.print("promoted: " + report + " " + decision.losses());
+          oracle.reported(report);
+        })
+        .exceptionally(failure -> {
+          if (command.hasSucceeded()) {
+            hosts.world().fail(failure);
+          }
+          return null;
+        });
     promotions.add(command);
     return command;
   }

@@ -39,9 +39,8 @@ public final class SimulatedStore implements Disk.Store {
   /** A simulation of one event group, whose peers each have such a store. */
   public static Simulation simulation() {
     return Simulation.of(ReplicaStateMachine::new)
-        .setup(
-            node ->
-                ActorSystemSetup.create(new NodeStore.Provided(() -> on(node.disk()).open(node))));
+        .setup(node ->
+            ActorSystemSetup.create(new NodeStore.Provided(() -> on(node.disk()).open(node))));
   }
 
   /** Leaves less than {@code event-store.min-free-space} free for {@code duration}. */

@@ -69,15 +69,13 @@ class SimulationTest {
   @DisplayName(
       "a failure message has the seed, the option that replays the run, and the last events")
   void failureMessage() {
-    assertThatThrownBy(
-            () ->
-                Simulation.of(CountingStateMachine::new)
-                    .seed(42)
-                    .run(
-                        cluster -> {
-                          cluster.replicate(new Mark("x"), 3);
-                          throw new AssertionError("on purpose");
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(CountingStateMachine::new)
+                .seed(42)
+                .run(cluster -> {
+                  cluster.replicate(new Mark("x"), 3);
+                  throw new AssertionError("on purpose");
+                }))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("Seed 42 failed: on purpose")
         .hasMessageContaining("s of virtual time")
@@ -89,15 +87,13 @@ class SimulationTest {
   @DisplayName("a failure that does not recur in the second run is reported as nondeterminism")
   void notDeterministic() {
     var runs = new AtomicInteger();
-    assertThatThrownBy(
-            () ->
-                Simulation.of(CountingStateMachine::new)
-                    .run(
-                        cluster -> {
-                          if (runs.incrementAndGet() == 1) {
-                            throw new AssertionError("once");
-                          }
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(CountingStateMachine::new)
+                .run(cluster -> {
+                  if (runs.incrementAndGet() == 1) {
+                    throw new AssertionError("once");
+                  }
+                }))
         .hasMessageContaining("not deterministic");
   }
 
@@ -105,13 +101,11 @@ class SimulationTest {
   @DisplayName("a failure that differs in the second run is reported as nondeterminism")
   void differentFailure() {
     var runs = new AtomicInteger();
-    assertThatThrownBy(
-            () ->
-                Simulation.of(CountingStateMachine::new)
-                    .run(
-                        cluster -> {
-                          throw new AssertionError("try " + runs.incrementAndGet());
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(CountingStateMachine::new)
+                .run(cluster -> {
+                  throw new AssertionError("try " + runs.incrementAndGet());
+                }))
         .hasMessageContaining("not deterministic")
         .hasMessageContaining("try 1");
   }
@@ -119,13 +113,10 @@ class SimulationTest {
   @Test
   @DisplayName("a stack trace in the message of a failure is not taken for nondeterminism")
   void stackTraceInMessage() {
-    assertThatThrownBy(
-            () ->
-                Simulation.of(CountingStateMachine::new)
-                    .run(
-                        cluster ->
-                            assertThat(cluster.peers())
-                                .allSatisfy(peer -> assertThat(peer).isNull())))
+    assertThatThrownBy(() ->
+            Simulation.of(CountingStateMachine::new)
+                .run(cluster ->
+                    assertThat(cluster.peers()).allSatisfy(peer -> assertThat(peer).isNull())))
         .hasMessageContaining("Replay it with")
         .hasMessageNotContaining("not deterministic");
   }
@@ -133,19 +124,16 @@ class SimulationTest {
   @Test
   @DisplayName("a task from a thread outside the simulation fails the run")
   void otherThread() {
-    assertThatThrownBy(
-            () ->
-                Simulation.of(CountingStateMachine::new)
-                    .run(
-                        cluster -> {
-                          var leader = cluster.awaitLeader();
-                          CompletableFuture.runAsync(
-                                  () -> cluster.propose(leader, new Mark("x")),
-                                  task -> startAndJoin(task))
-                              .exceptionally(expected -> null)
-                              .join();
-                          cluster.runFor(Duration.ofSeconds(1));
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(CountingStateMachine::new)
+                .run(cluster -> {
+                  var leader = cluster.awaitLeader();
+                  CompletableFuture.runAsync(
+                          () -> cluster.propose(leader, new Mark("x")), task -> startAndJoin(task))
+                      .exceptionally(expected -> null)
+                      .join();
+                  cluster.runFor(Duration.ofSeconds(1));
+                }))
         .hasMessageContaining("A thread outside the simulation");
   }
 
@@ -163,28 +151,26 @@ class SimulationTest {
   @DisplayName("a read sees the writes that were acknowledged before it")
   void readSeesWrites() {
     Simulation.of(CountingStateMachine::new)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("x"), 3);
-              var leader = cluster.awaitLeader();
-              var read = cluster.read(leader, new Count());
-              cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
-              assertThat(read.result()).isEqualTo(1);
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("x"), 3);
+          var leader = cluster.awaitLeader();
+          var read = cluster.read(leader, new Count());
+          cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
+          assertThat(read.result()).isEqualTo(1);
+        });
   }
 
   @Test
   @DisplayName("a read is not listed among the applied commands")
   void readIsNotApplied() {
     Simulation.of(CountingStateMachine::new)
-        .run(
-            cluster -> {
-              cluster.replicate(new Mark("x"), 3);
-              var leader = cluster.awaitLeader();
-              var read = cluster.read(leader, new Count());
-              cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
-              assertThat(cluster.applied(leader)).containsExactly(new Mark("x"));
-            });
+        .run(cluster -> {
+          cluster.replicate(new Mark("x"), 3);
+          var leader = cluster.awaitLeader();
+          var read = cluster.read(leader, new Count());
+          cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
+          assertThat(cluster.applied(leader)).containsExactly(new Mark("x"));
+        });
   }
 
   @Test

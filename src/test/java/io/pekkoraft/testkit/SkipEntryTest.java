@@ -112,10 +112,9 @@ class SkipEntryTest {
               cluster.replicate(new Mark("after"), 3);
               cluster
                   .peers()
-                  .forEach(
-                      id ->
-                          assertThat(cluster.applied(id))
-                              .containsExactly(new Mark("before"), new Mark("after")));
+                  .forEach(id ->
+                      assertThat(cluster.applied(id))
+                          .containsExactly(new Mark("before"), new Mark("after")));
             });
   }
 
@@ -149,12 +148,11 @@ class SkipEntryTest {
           .seed(seed)
           .settings(Chaos.settings(seed) + "group.restart-backoff { min = 5ms, max = 50ms }")
           .checkHistory(RegisterOrder::requireLinearizable)
-          .run(
-              cluster ->
-                  Chaos.run(
-                      cluster,
-                      Duration.ofSeconds(10),
-                      new Registers.Workload().withSessionClients((int) (seed % 4))));
+          .run(cluster ->
+              Chaos.run(
+                  cluster,
+                  Duration.ofSeconds(10),
+                  new Registers.Workload().withSessionClients((int) (seed % 4))));
     }
   }
 }

@@ -75,11 +75,10 @@ class SnapshotFailuresTest {
             if (i > 50) {
               cluster
                   .connected()
-                  .forEach(
-                      id ->
-                          assertThat(entriesInLog(cluster, id))
-                              .as("entries in the log of %s", id)
-                              .isLessThan(5 * ENTRIES_PER_SNAPSHOT));
+                  .forEach(id ->
+                      assertThat(entriesInLog(cluster, id))
+                          .as("entries in the log of %s", id)
+                          .isLessThan(5 * ENTRIES_PER_SNAPSHOT));
             }
           }
           cluster.heal(isolated);
@@ -107,20 +106,18 @@ class SnapshotFailuresTest {
           commit(cluster, "two", 2 * ENTRIES_PER_SNAPSHOT, 3);
           rest.forEach(cluster::restart);
           cluster.replicate(new Mark("end"), 3);
-          rest.forEach(
-              id -> {
-                assertThat(hasVoters(cluster, id, 3)).as("%s knows three voters", id).isTrue();
-                assertThat(cluster.disk(id).snapshots().committed()).isNotEmpty();
-              });
+          rest.forEach(id -> {
+            assertThat(hasVoters(cluster, id, 3)).as("%s knows three voters", id).isTrue();
+            assertThat(cluster.disk(id).snapshots().committed()).isNotEmpty();
+          });
         });
   }
 
   private static boolean hasVoters(Cluster cluster, PeerId id, int voters) {
     return cluster.status(id).stream()
-        .anyMatch(
-            status ->
-                status.configuration().configuration().voters().size() == voters
-                    && !status.configuration().configuration().isJoint());
+        .anyMatch(status ->
+            status.configuration().configuration().voters().size() == voters
+                && !status.configuration().configuration().isJoint());
   }
 
   /** Crashes the peer at a random moment within the next 30 ms. */

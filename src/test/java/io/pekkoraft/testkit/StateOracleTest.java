@@ -55,21 +55,19 @@ class StateOracleTest {
     var machine = new MachineFactory<>(empty, next);
     return () ->
         Simulation.of(machine::create)
-            .run(
-                cluster ->
-                    Chaos.run(cluster, Duration.ofSeconds(10), n -> new Mark("command " + n)));
+            .run(cluster ->
+                Chaos.run(cluster, Duration.ofSeconds(10), n -> new Mark("command " + n)));
   }
 
   private static <S> ThrowingCallable runThreeCommands(S empty, Function<S, S> next) {
     var machine = new MachineFactory<>(empty, next);
     return () ->
         Simulation.of(machine::create)
-            .run(
-                cluster -> {
-                  for (var command : new String[] {"one", "two", "three"}) {
-                    cluster.replicate(new Mark(command), 3);
-                  }
-                });
+            .run(cluster -> {
+              for (var command : new String[] {"one", "two", "three"}) {
+                cluster.replicate(new Mark(command), 3);
+              }
+            });
   }
 
   @Test
@@ -155,22 +153,20 @@ class StateOracleTest {
   @Test
   @DisplayName("a state that differs after it was read from its snapshot is reported")
   void notReadAsWritten() {
-    assertThatThrownBy(
-            () ->
-                Simulation.of(
-                        new MachineFactory<>(
-                                new IncrementedOnRead(0),
-                                state -> new IncrementedOnRead(state.number() + 1))
-                            ::create)
-                    .settings("snapshots { min-entries = 2, max-entries = 2, keep-size = 0 }")
-                    .run(
-                        cluster -> {
-                          for (var i = 0; i < 10; i++) {
-                            cluster.replicate(new Mark("command " + i), 3);
-                          }
-                          cluster.restart(cluster.awaitLeader());
-                          cluster.runFor(Duration.ofSeconds(1));
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(
+                    new MachineFactory<>(
+                            new IncrementedOnRead(0),
+                            state -> new IncrementedOnRead(state.number() + 1))
+                        ::create)
+                .settings("snapshots { min-entries = 2, max-entries = 2, keep-size = 0 }")
+                .run(cluster -> {
+                  for (var i = 0; i < 10; i++) {
+                    cluster.replicate(new Mark("command " + i), 3);
+                  }
+                  cluster.restart(cluster.awaitLeader());
+                  cluster.runFor(Duration.ofSeconds(1));
+                }))
         .hasMessageContaining("IncrementedOnRead.number changes to another Integer");
   }
 
@@ -186,14 +182,12 @@ class StateOracleTest {
     var empty = new Jobs(Map.of());
     var busy = new Jobs(Map.of("a", new Running("w")));
     var machine = new MachineFactory<>(empty, state -> state.equals(empty) ? busy : empty);
-    assertThatThrownBy(
-            () ->
-                Simulation.of(machine::create)
-                    .run(
-                        cluster -> {
-                          cluster.replicate(new Mark("start"), 3);
-                          cluster.replicate(new Mark("finish"), 3);
-                        }))
+    assertThatThrownBy(() ->
+            Simulation.of(machine::create)
+                .run(cluster -> {
+                  cluster.replicate(new Mark("start"), 3);
+                  cluster.replicate(new Mark("finish"), 3);
+                }))
         .hasMessageContainingAll("The state can't be restored", "at Jobs.phases[]");
   }
 }

@@ -185,19 +185,17 @@ public final class StopScenarios {
       hosts
           .anyOf(hosts.running())
           .ask(TestEvents.append("A|" + ++writes, 1, 1))
-          .whenComplete(
-              (done, failure) ->
-                  hosts.later(hosts.upTo(Duration.ofMillis(30)), () -> writeUntil(until)));
+          .whenComplete((done, failure) ->
+              hosts.later(hosts.upTo(Duration.ofMillis(30)), () -> writeUntil(until)));
     }
   }
 
   private static <R> CompletableFuture<R> operate(
       Host host, Function<OrderlyStop, CompletionStage<R>> command) {
     var system = host.process().system();
-    return host.request(
-        () ->
-            command.apply(
-                io.pekkoraft.internal.node.Node.get(system).archive().orElseThrow().orderlyStop()));
+    return host.request(() ->
+        command.apply(
+            io.pekkoraft.internal.node.Node.get(system).archive().orElseThrow().orderlyStop()));
   }
 
   private void closeUnderLoad(Host host) {

@@ -91,11 +91,10 @@ record StoredEntity(
   /** Whether a snapshot was computed from another payload than an event now has. */
   boolean hasOutdatedSnapshot() {
     return snapshots.stream()
-        .anyMatch(
-            snapshot ->
-                history.events().stream()
-                    .filter(event -> event.sequenceNr() <= snapshot.sequenceNr())
-                    .anyMatch(it -> !textOf(snapshot.payload()).contains(markOf(it.payload()))));
+        .anyMatch(snapshot ->
+            history.events().stream()
+                .filter(event -> event.sequenceNr() <= snapshot.sequenceNr())
+                .anyMatch(it -> !textOf(snapshot.payload()).contains(markOf(it.payload()))));
   }
 
   /** The request that {@code ctl undelete-entity} sends for this copy of the entity. */

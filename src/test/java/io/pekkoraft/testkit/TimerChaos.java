@@ -30,16 +30,15 @@ public final class TimerChaos implements Chaos.Workload {
         .seed(seed)
         .settings(Chaos.settings(seed))
         .linearizable()
-        .run(
-            cluster -> {
-              if (deploys) {
-                deployAtRandom(cluster);
-              }
-              Chaos.run(cluster, Duration.ofMillis(MILLIS), new TimerChaos(seed));
-              if (deploys) {
-                cluster.peers().forEach(id -> cluster.deploy(id, () -> new Alarms(NEWEST_VERSION)));
-              }
-            });
+        .run(cluster -> {
+          if (deploys) {
+            deployAtRandom(cluster);
+          }
+          Chaos.run(cluster, Duration.ofMillis(MILLIS), new TimerChaos(seed));
+          if (deploys) {
+            cluster.peers().forEach(id -> cluster.deploy(id, () -> new Alarms(NEWEST_VERSION)));
+          }
+        });
   }
 
   private static void deployAtRandom(Cluster cluster) {

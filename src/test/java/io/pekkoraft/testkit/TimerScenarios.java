@@ -348,20 +348,19 @@ public final class TimerScenarios {
   public static void scheduleAfterOutage(long seed) {
     Simulation.of(Grid::new)
         .seed(seed)
-        .run(
-            cluster -> {
-              var start = cluster.earliestWallClock().toEpochMilli();
-              cluster.replicate(new Grid.Tick(start), 3);
-              cluster.peers().forEach(cluster::losePower);
-              cluster.runFor(Duration.ofSeconds(7));
-              cluster.peers().forEach(cluster::start);
-              cluster.runFor(Duration.ofSeconds(6));
-              assertThat(cluster.applied(cluster.awaitLeader()))
-                  .containsExactlyElementsOf(
-                      LongStream.rangeClosed(0, 6)
-                          .mapToObj(i -> new Grid.Tick(start + i * 2000))
-                          .toList());
-            });
+        .run(cluster -> {
+          var start = cluster.earliestWallClock().toEpochMilli();
+          cluster.replicate(new Grid.Tick(start), 3);
+          cluster.peers().forEach(cluster::losePower);
+          cluster.runFor(Duration.ofSeconds(7));
+          cluster.peers().forEach(cluster::start);
+          cluster.runFor(Duration.ofSeconds(6));
+          assertThat(cluster.applied(cluster.awaitLeader()))
+              .containsExactlyElementsOf(
+                  LongStream.rangeClosed(0, 6)
+                      .mapToObj(i -> new Grid.Tick(start + i * 2000))
+                      .toList());
+        });
   }
 
   /** Ticks every two seconds. */

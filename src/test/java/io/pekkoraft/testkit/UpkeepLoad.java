@@ -81,11 +81,10 @@ final class UpkeepLoad {
 
   CompletableFuture<Secret> delete(Host host, Secret secret) {
     return host.ask(new DeleteEvents(secret.id(), 1))
-        .thenApply(
-            done -> {
-              oracle.deleted(secret.text());
-              return secret;
-            });
+        .thenApply(done -> {
+          oracle.deleted(secret.text());
+          return secret;
+        });
   }
 
   <R> R await(CompletableFuture<R> request) {
@@ -169,14 +168,13 @@ final class UpkeepLoad {
     hosts.disturb(database + " of " + host + " diverges");
     var files = SimulatedStore.on(host.disk()).files();
     files.kill();
-    files.reliably(
-        () -> {
-          try (var engine = files.open(database)) {
-            engine.write(changes -> changes.put(KeySpace.DATA, new byte[] {-1, -1}, new byte[1]));
-            engine.flush();
-            return engine;
-          }
-        });
+    files.reliably(() -> {
+      try (var engine = files.open(database)) {
+        engine.write(changes -> changes.put(KeySpace.DATA, new byte[] {-1, -1}, new byte[1]));
+        engine.flush();
+        return engine;
+      }
+    });
   }
 
   /** Runs until a condition holds, for which it must ask the hosts. */

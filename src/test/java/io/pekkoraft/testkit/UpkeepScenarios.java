@@ -313,10 +313,9 @@ public final class UpkeepScenarios {
 
           load.delete(secret);
           load.hosts.runFor(ERASE_WITHIN.multipliedBy(7).dividedBy(10));
-          underway.forEach(
-              (file, content) ->
-                  load.change(
-                      receiver, it -> catchThrowable(() -> copy.receive(file).append(content))));
+          underway.forEach((file, content) ->
+              load.change(
+                  receiver, it -> catchThrowable(() -> copy.receive(file).append(content))));
 
           load.oracle.runPastDeadline();
         });
@@ -401,9 +400,8 @@ public final class UpkeepScenarios {
       if (!hosts.running().isEmpty()) {
         var host = hosts.anyOf(hosts.running());
         load.write(host, hosts.random().nextInt(hosts.groups()))
-            .thenAccept(
-                secret ->
-                    hosts.later(hosts.upTo(Duration.ofSeconds(5)), () -> delete(load, secret)));
+            .thenAccept(secret ->
+                hosts.later(hosts.upTo(Duration.ofSeconds(5)), () -> delete(load, secret)));
       }
       hosts.runFor(Duration.ofMillis(300));
     }

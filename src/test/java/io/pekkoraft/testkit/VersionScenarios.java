@@ -214,23 +214,20 @@ public final class VersionScenarios {
     Simulation.of(() -> new Alarms(3))
         .seed(seed)
         .beforeGroupFormation()
-        .run(
-            cluster -> {
-              var requests = new ArrayList<Request<Receipt>>();
-              while (requests.stream()
-                  .noneMatch(request -> request.outcome() == Request.Outcome.DONE)) {
-                assertThat(cluster.time()).isLessThan(Duration.ofSeconds(5));
-                cluster
-                    .lastLeader()
-                    .ifPresent(
-                        leader ->
-                            requests.add(
-                                cluster.propose(leader, new Cancel("none", requests.size()))));
-                cluster.runFor(Duration.ofNanos(100_000));
-              }
-              assertThat(requests)
-                  .filteredOn(request -> request.outcome() == Request.Outcome.DONE)
-                  .allSatisfy(request -> assertThat(request.result().version()).isEqualTo(3));
-            });
+        .run(cluster -> {
+          var requests = new ArrayList<Request<Receipt>>();
+          while (requests.stream()
+              .noneMatch(request -> request.outcome() == Request.Outcome.DONE)) {
+            assertThat(cluster.time()).isLessThan(Duration.ofSeconds(5));
+            cluster
+                .lastLeader()
+                .ifPresent(leader ->
+                    requests.add(cluster.propose(leader, new Cancel("none", requests.size()))));
+            cluster.runFor(Duration.ofNanos(100_000));
+          }
+          assertThat(requests)
+              .filteredOn(request -> request.outcome() == Request.Outcome.DONE)
+              .allSatisfy(request -> assertThat(request.result().version()).isEqualTo(3));
+        });
   }
 }

@@ -95,9 +95,8 @@ final class ViewChaos {
   }
 
   private void move() {
-    load.daemons.forEach(
-        daemon ->
-            hosts.later(
-                hosts.upTo(Duration.ofMillis(100)), () -> daemon.moveTo(hosts.anyOf(hosts.all()))));
+    load.daemons.forEach(daemon ->
+        hosts.later(
+            hosts.upTo(Duration.ofMillis(100)), () -> daemon.moveTo(hosts.anyOf(hosts.all()))));
   }
 }

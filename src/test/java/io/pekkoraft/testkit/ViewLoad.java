@@ -208,15 +208,13 @@ final class ViewLoad {
    */
   CompletionStage<Duration> writeAndWait(Host host, int instance) {
     return write(host, instance, UnaryOperator.identity(), Booking.TOTAL)
-        .thenCompose(
-            id -> {
-              var start = hosts.time();
-              return host.request(
-                      () ->
-                          ViewReader.of(host.process().system(), viewOn(host))
-                              .awaitEvent(id, 1, Duration.ofSeconds(5)))
-                  .thenApply(done -> hosts.time().minus(start));
-            });
+        .thenCompose(id -> {
+          var start = hosts.time();
+          return host.request(() ->
+                  ViewReader.of(host.process().system(), viewOn(host))
+                      .awaitEvent(id, 1, Duration.ofSeconds(5)))
+              .thenApply(done -> hosts.time().minus(start));
+        });
   }
 
   /** Writes an event that changes a row, waits for the view, and reads that row on one host. */

@@ -169,10 +169,9 @@ final class ViewOracle {
         .get(0)
         .rows()
         .stream()
-        .map(
-            row ->
-                new ViewRow<>(
-                    RowKeys.keyInTable(row.key()), (Long) codec.decode(row.value().orElseThrow())))
+        .map(row ->
+            new ViewRow<>(
+                RowKeys.keyInTable(row.key()), (Long) codec.decode(row.value().orElseThrow())))
         .toList();
   }
 

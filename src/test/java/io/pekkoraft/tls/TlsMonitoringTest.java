@@ -63,11 +63,10 @@ class TlsMonitoringTest {
           .isEqualTo(71);
 
       traffic.pretendOpenPorts();
-      awaitUntil(
-          () ->
-              Shell.run("ctl", "-e", endpoint, "status")
-                  .err()
-                  .contains("Warning: No mutual TLS on p1, p2"));
+      awaitUntil(() ->
+          Shell.run("ctl", "-e", endpoint, "status")
+              .err()
+              .contains("Warning: No mutual TLS on p1, p2"));
     }
   }
 

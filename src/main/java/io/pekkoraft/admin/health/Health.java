@@ -120,20 +120,14 @@ public class Health implements Extension {
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(peer -> !onNode(node -> node.isInactive(peer.group())))
-                    .toList());
+        .thenApply(all ->
+            all.stream().filter(peer -> !onNode(node -> node.isInactive(peer.group()))).toList());
   }
 
   private CompletionStage<HealthReport> run(Check check) {
     return peers()
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(peer -> !isInTransit(peer) && !isLeftToCondition(peer))
-                    .toList())
+        .thenApply(all ->
+            all.stream().filter(peer -> !isInTransit(peer) && !isLeftToCondition(peer)).toList())
         .thenApply(peers -> report(check, peers, nodeProblems(peers)));
   }
 

@@ -42,20 +42,17 @@ final class LeadershipLog {
   }
 
   static Behavior<Object> create(int groups) {
-    return Behaviors.setup(
-        context -> {
-          var subscribe =
-              new EventStream.Subscribe<>(RoleChanged.class, context.getSelf().narrow());
-          context.getSystem().eventStream().tell(subscribe);
-          return Behaviors.withTimers(
-              timers -> {
-                var log = new LeadershipLog(groups, timers);
-                return Behaviors.receive(Object.class)
-                    .onMessage(RoleChanged.class, log::onRoleChanged)
-                    .onMessageEquals(Tick.WRITE, log::write)
-                    .build();
-              });
-        });
+    return Behaviors.setup(context -> {
+      var subscribe = new EventStream.Subscribe<>(RoleChanged.class, context.getSelf().narrow());
+      context.getSystem().eventStream().tell(subscribe);
+      return Behaviors.withTimers(timers -> {
+        var log = new LeadershipLog(groups, timers);
+        return Behaviors.receive(Object.class)
+            .onMessage(RoleChanged.class, log::onRoleChanged)
+            .onMessageEquals(Tick.WRITE, log::write)
+            .build();
+      });
+    });
   }
 
   private Behavior<Object> onRoleChanged(RoleChanged event) {

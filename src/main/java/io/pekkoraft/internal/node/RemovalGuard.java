@@ -61,15 +61,14 @@ public final class RemovalGuard {
     if (nodes.isEmpty() && placement.node().isPresent()) {
       throw refusal("this node does not know the cluster yet. Try again later.");
     }
-    nodes.forEach(
-        (name, node) -> {
-          for (var type :
-              node.hasStopped() ? List.<String>of() : typesOn(name, node.address(), timeout)) {
-            if (entities.stream().anyMatch(entity -> mayHaveType(entity.id(), type))) {
-              throw inUse("Cluster Sharding runs " + type + " on node " + name);
-            }
-          }
-        });
+    nodes.forEach((name, node) -> {
+      for (var type :
+          node.hasStopped() ? List.<String>of() : typesOn(name, node.address(), timeout)) {
+        if (entities.stream().anyMatch(entity -> mayHaveType(entity.id(), type))) {
+          throw inUse("Cluster Sharding runs " + type + " on node " + name);
+        }
+      }
+    });
     for (var entity : entities) {
       if (CleanupRun.isYoungerThan(MIN_IDLE, entity, clock)) {
         throw inUse(entity.id() + " was written at " + Instant.ofEpochMilli(entity.writtenAt()));

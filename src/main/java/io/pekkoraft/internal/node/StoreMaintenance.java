@@ -47,15 +47,9 @@ public final class StoreMaintenance {
         store
             .settings()
             .archive()
-            .map(
-                settings ->
-                    new ArchiveNode(
-                        system,
-                        settings,
-                        eventGroups,
-                        client,
-                        store.durableGate(),
-                        cluster.ready()));
+            .map(settings ->
+                new ArchiveNode(
+                    system, settings, eventGroups, client, store.durableGate(), cluster.ready()));
 
     var withFiles = store.replicas().filter(NodeStore::hasFiles);
     var ownErasure = NodeErasure.get(system);

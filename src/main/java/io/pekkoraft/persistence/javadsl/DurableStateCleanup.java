@@ -71,9 +71,8 @@ public final class DurableStateCleanup {
     return store.forCaller(
         changes
             .deleteState(persistenceId)
-            .thenCompose(
-                done ->
-                    changes.reset(persistenceId, /* sequenceNr= */ false, resetRevisionNumber)));
+            .thenCompose(done ->
+                changes.reset(persistenceId, /* sequenceNr= */ false, resetRevisionNumber)));
   }
 
   /**

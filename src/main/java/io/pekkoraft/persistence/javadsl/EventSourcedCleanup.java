@@ -137,10 +137,9 @@ public final class EventSourcedCleanup {
   public CompletionStage<Done> cleanupBeforeSnapshot(
       String persistenceId, int snapshotsToKeep, long keepAfter) {
     return deleteBeforeSnapshot(persistenceId, snapshotsToKeep, keepAfter)
-        .thenCompose(
-            oldest ->
-                CompletionStages.mapIfPresent(
-                    oldest, it -> deleteEventsTo(persistenceId, it.sequenceNr())))
+        .thenCompose(oldest ->
+            CompletionStages.mapIfPresent(
+                oldest, it -> deleteEventsTo(persistenceId, it.sequenceNr())))
         .thenApply(deleted -> Done.done());
   }
 

@@ -132,11 +132,10 @@ public final class ProjectionAdmin {
     return forCaller(
         reader
             .existing(name)
-            .thenCompose(
-                state -> {
-                  key.ifPresent(it -> requireInstance(state, it));
-                  return reader.stored(name).setPaused(key, isPaused);
-                }));
+            .thenCompose(state -> {
+              key.ifPresent(it -> requireInstance(state, it));
+              return reader.stored(name).setPaused(key, isPaused);
+            }));
   }
 
   /**
@@ -185,14 +184,13 @@ public final class ProjectionAdmin {
     var step = RebuildRules.canRunBesideRebuild(state) ? Step.BEGIN : Step.FREEZE;
     var buildNumber = state.header().nextBuildNumber();
     return changeRebuild(state.name(), buildNumber, step)
-        .thenApply(
-            header -> {
-              if (header.rebuild().buildNumber() < buildNumber) {
-                throw new IllegalStateException(
-                    "Projection " + state.name() + " has changed during this call. Try again.");
-              }
-              return Done.done();
-            });
+        .thenApply(header -> {
+          if (header.rebuild().buildNumber() < buildNumber) {
+            throw new IllegalStateException(
+                "Projection " + state.name() + " has changed during this call. Try again.");
+          }
+          return Done.done();
+        });
   }
 
   /**
@@ -205,10 +203,9 @@ public final class ProjectionAdmin {
   public CompletionStage<Done> cancelRebuild(String name) {
     return forCaller(
         rebuildNumber(name)
-            .thenCompose(
-                buildNumber ->
-                    changeRebuild(name, buildNumber, Step.CANCEL)
-                        .thenApply(header -> ended(name, header.buildNumber() != buildNumber))));
+            .thenCompose(buildNumber ->
+                changeRebuild(name, buildNumber, Step.CANCEL)
+                    .thenApply(header -> ended(name, header.buildNumber() != buildNumber))));
   }
 
   /**
@@ -238,10 +235,9 @@ public final class ProjectionAdmin {
         reader
             .existing(name)
             .thenApply(state -> buildToFinish(state, force))
-            .thenCompose(
-                buildNumber ->
-                    changeRebuild(name, buildNumber, Step.FINISH)
-                        .thenApply(header -> ended(name, header.buildNumber() == buildNumber))));
+            .thenCompose(buildNumber ->
+                changeRebuild(name, buildNumber, Step.FINISH)
+                    .thenApply(header -> ended(name, header.buildNumber() == buildNumber))));
   }
 
   /**
@@ -303,12 +299,11 @@ public final class ProjectionAdmin {
     return forCaller(
         reader
             .withView(name)
-            .thenCompose(
-                state -> {
-                  var views = state.live().stream().flatMap(it -> it.view().stream());
-                  var newest = views.mapToInt(it -> it.newest().version()).max().orElse(0);
-                  return reader.stored(name).write(new RollBack(name, newest));
-                }));
+            .thenCompose(state -> {
+              var views = state.live().stream().flatMap(it -> it.view().stream());
+              var newest = views.mapToInt(it -> it.newest().version()).max().orElse(0);
+              return reader.stored(name).write(new RollBack(name, newest));
+            }));
   }
 
   /**
@@ -334,21 +329,20 @@ public final class ProjectionAdmin {
             .map(it -> new NeededEvents(it.feed(), 0, 0, removedTo))
             .toList();
     return gaps.anySwept(needed)
-        .thenCompose(
-            hasGap -> {
-              if (hasGap && !force) {
-                throw rebuildRefused(state, "events of its source were deleted");
-              }
-              if (hasGap) {
-                return gaps.accept();
-              }
-              // No deleted events that the rebuild needs were found, but the check covers only the
-              // tags and entity types that the store knows so far. The store may not know what an
-              // instance reads until the instance has started, and a later start may add an entity
-              // type. For a forced rebuild, record the caller's consent, so that an instance with
-              // such a new tag or type may start without the events that have been deleted so far.
-              return force ? gaps.consent() : completedStage(Done.done());
-            });
+        .thenCompose(hasGap -> {
+          if (hasGap && !force) {
+            throw rebuildRefused(state, "events of its source were deleted");
+          }
+          if (hasGap) {
+            return gaps.accept();
+          }
+          // No deleted events that the rebuild needs were found, but the check covers only the
+          // tags and entity types that the store knows so far. The store may not know what an
+          // instance reads until the instance has started, and a later start may add an entity
+          // type. For a forced rebuild, record the caller's consent, so that an instance with
+          // such a new tag or type may start without the events that have been deleted so far.
+          return force ? gaps.consent() : completedStage(Done.done());
+        });
   }
 
   private static IllegalStateException rebuildRefused(ProjectionState state, String reason) {
@@ -372,21 +366,19 @@ public final class ProjectionAdmin {
     return forCaller(
         reader
             .existing(name)
-            .thenCompose(
-                state ->
-                    monitor
-                        .status(state)
-                        .thenAccept(ProjectionAdmin::requireIdle)
-                        .thenCompose(done -> clear(state, true)))
+            .thenCompose(state ->
+                monitor
+                    .status(state)
+                    .thenAccept(ProjectionAdmin::requireIdle)
+                    .thenCompose(done -> clear(state, true)))
             .thenCompose(done -> reader.stored(name).state(Optional.empty()))
             // The Clear request that clear() has sent names the build (the set of offsets and rows)
             // that readers were using. If a concurrent rebuild replaced that build first, the
             // request had no effect, so drop the projection again.
-            .thenCompose(
-                after ->
-                    after.header().origin() == ProjectionState.Origin.REBUILT
-                        ? drop(name)
-                        : completedStage(Done.done())));
+            .thenCompose(after ->
+                after.header().origin() == ProjectionState.Origin.REBUILT
+                    ? drop(name)
+                    : completedStage(Done.done())));
   }
 
   /**
@@ -422,14 +414,11 @@ public final class ProjectionAdmin {
     return forCaller(
         reader
             .existing(name)
-            .thenCompose(
-                state -> {
-                  requireInstance(state, instance);
-                  var retirement = new InstanceRetirement(reader.stored(name), state, instance);
-                  return monitor
-                      .status(state)
-                      .thenCompose(status -> retirement.retire(status, force));
-                }));
+            .thenCompose(state -> {
+              requireInstance(state, instance);
+              var retirement = new InstanceRetirement(reader.stored(name), state, instance);
+              return monitor.status(state).thenCompose(status -> retirement.retire(status, force));
+            }));
   }
 
   private static void requireIdle(ProjectionStatus status) {
@@ -470,11 +459,10 @@ public final class ProjectionAdmin {
     return forCaller(
         reader
             .existing(name)
-            .thenCompose(
-                state -> {
-                  requireInstance(state, instance);
-                  return reader.skipsOf(name).skip(state, instance, offset);
-                }));
+            .thenCompose(state -> {
+              requireInstance(state, instance);
+              return reader.skipsOf(name).skip(state, instance, offset);
+            }));
   }
 
   /**
@@ -515,13 +503,12 @@ public final class ProjectionAdmin {
   private CompletionStage<OffsetMove> moveOf(String name, String instance, boolean force) {
     return reader
         .existing(name)
-        .thenApply(
-            state -> {
-              requireInstance(state, instance);
-              var move = new OffsetMove(system, reader.stored(name), state, instance);
-              move.requireAllowed(force);
-              return move;
-            });
+        .thenApply(state -> {
+          requireInstance(state, instance);
+          var move = new OffsetMove(system, reader.stored(name), state, instance);
+          move.requireAllowed(force);
+          return move;
+        });
   }
 
   private static void requireInstance(ProjectionState state, String key) {

@@ -146,13 +146,12 @@ public final class StoredEntities {
             Optional.of(persistenceId),
             /* force= */ false);
     return delete(persistenceId)
-        .thenCompose(
-            existed ->
-                Node.get(system)
-                    .maintenance()
-                    .erasure()
-                    .erase(request, timeout, callbacks)
-                    .thenApply(done -> existed));
+        .thenCompose(existed ->
+            Node.get(system)
+                .maintenance()
+                .erasure()
+                .erase(request, timeout, callbacks)
+                .thenApply(done -> existed));
   }
 
   private <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {

@@ -57,11 +57,10 @@ final class Explanation<S> {
         + model
             .effect(prefix.state(), operation.request())
             .map(Model.Step::result)
-            .map(
-                result ->
-                    operation.result().get().equals(result)
-                        ? ", as expected"
-                        : ", but the result would be " + result)
+            .map(result ->
+                operation.result().get().equals(result)
+                    ? ", as expected"
+                    : ", but the result would be " + result)
             .orElse(", but the handler would throw");
   }
 }

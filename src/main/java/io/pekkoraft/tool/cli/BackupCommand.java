@@ -132,10 +132,9 @@ final class BackupCommand {
       requireUsage(rate >= 1, "--rate must be at least 1, but was " + rate + ".");
       var endpoints = ctl.endpoints(TIMEOUT);
       var backup =
-          progress.of(
-              listener ->
-                  new BackupWriter(directory, (long) rate * MIB, listener, progress::isCancelled)
-                      .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
+          progress.of(listener ->
+              new BackupWriter(directory, (long) rate * MIB, listener, progress::isCancelled)
+                  .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
 
       try {
         ctl.endpoints().post("/raft/backup/complete", backup, BackupInfo.class).value();
@@ -308,12 +307,10 @@ final class BackupCommand {
         nodes.run(this, target, point());
       } else if (isArchive()) {
         var result =
-            progress.of(
-                listener ->
-                    offset == null
-                        ? Backups.restoreArchive(
-                            location, Optional.ofNullable(time), target, listener)
-                        : Backups.restoreArchiveToOffset(location, offset, target, listener));
+            progress.of(listener ->
+                offset == null
+                    ? Backups.restoreArchive(location, Optional.ofNullable(time), target, listener)
+                    : Backups.restoreArchiveToOffset(location, offset, target, listener));
         print(result);
         for (var group : result.peers().keySet()) {
           println(
@@ -366,14 +363,13 @@ final class BackupCommand {
       }
       result
           .peers()
-          .forEach(
-              (group, ids) ->
-                  println(
-                      "Group "
-                          + group
-                          + " has the peers "
-                          + ids
-                          + ", in the order of the data directories."));
+          .forEach((group, ids) ->
+              println(
+                  "Group "
+                      + group
+                      + " has the peers "
+                      + ids
+                      + ", in the order of the data directories."));
       if (result.groups() == 0) {
         if (result.cluster()) {
           println(

@@ -77,11 +77,9 @@ final class ClusterArchive {
     return read(
         ctl,
         planner ->
-            scratch.use(
-                space ->
-                    progress.of(
-                        listener ->
-                            new ScratchRestore(space, listener)
-                                .entity(planner, persistenceId, time, maxBytes))));
+            scratch.use(space ->
+                progress.of(listener ->
+                    new ScratchRestore(space, listener)
+                        .entity(planner, persistenceId, time, maxBytes))));
   }
 }

@@ -43,11 +43,10 @@ final class ClusterCommands {
     cluster.problems().stream()
         // Skip the warnings about the archive, because printStatus prints separate lines for the
         // archive.
-        .filter(
-            it ->
-                it.peer().isEmpty()
-                    && it.severity() == Problem.Severity.WARNING
-                    && it.kind() != Kind.ARCHIVE)
+        .filter(it ->
+            it.peer().isEmpty()
+                && it.severity() == Problem.Severity.WARNING
+                && it.kind() != Kind.ARCHIVE)
         .forEach(warning -> ctl.warn("Warning: " + warning.description()));
     return cluster.groups().size() > 1 ? Optional.of(cluster) : Optional.empty();
   }
@@ -169,17 +168,16 @@ final class ClusterCommands {
             "NODE", "MEMBERSHIP", "ADDRESS", "APP", "LIBRARY", "DOWN FOR", "LAST EVICTION");
     for (var node : cluster.nodes()) {
       node.info()
-          .ifPresent(
-              info ->
-                  table.row(
-                      node.name(),
-                      AdminJson.word(info.membership()),
-                      info.address(),
-                      info.appVersion(),
-                      info.version(),
-                      info.downSince().map(since -> elapsed(since, cluster.time())),
-                      info.lastEviction()
-                          .map(it -> elapsed(it.time(), cluster.time()) + " ago: " + it.reason())));
+          .ifPresent(info ->
+              table.row(
+                  node.name(),
+                  AdminJson.word(info.membership()),
+                  info.address(),
+                  info.appVersion(),
+                  info.version(),
+                  info.downSince().map(since -> elapsed(since, cluster.time())),
+                  info.lastEviction()
+                      .map(it -> elapsed(it.time(), cluster.time()) + " ago: " + it.reason())));
     }
     return table;
   }

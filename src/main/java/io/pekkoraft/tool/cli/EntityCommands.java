@@ -69,13 +69,12 @@ final class EntityCommands {
         .json()
         .map(json -> payload.manifest().replaceFirst(".*[.$]", "") + " " + json)
         .or(payload::text)
-        .orElseGet(
-            () ->
-                payload.manifest()
-                    + " ("
-                    + size
-                    + ") can't be shown: "
-                    + payload.unreadable().orElse(""));
+        .orElseGet(() ->
+            payload.manifest()
+                + " ("
+                + size
+                + ") can't be shown: "
+                + payload.unreadable().orElse(""));
   }
 
   private static void printLine(CtlCommand ctl, Object item, String text) {

@@ -204,11 +204,10 @@ final class ExportCommand extends CtlCommand.Subcommand {
         share -> file.ifPresent(it -> listener.accept(new BackupProgressValue(0, share)));
     try (var staged = space.groups(0, info.eventGroups() - 1)) {
       IntStream.range(0, info.eventGroups()).forEach(group -> staged.moveFrom(backup, group));
-      return staged.readAll(
-          groups -> {
-            Exporter.write(selection, info.time(), next, groups, line -> write(line, out), written);
-            return info;
-          });
+      return staged.readAll(groups -> {
+        Exporter.write(selection, info.time(), next, groups, line -> write(line, out), written);
+        return info;
+      });
     }
   }
 

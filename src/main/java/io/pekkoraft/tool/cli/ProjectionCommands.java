@@ -114,14 +114,11 @@ final class ProjectionCommands {
       print(status.name(), status);
       status
           .rebuild()
-          .ifPresent(
-              rebuild -> {
-                print("Rebuild of " + status.name(), rebuild.progress());
-                rebuild
-                    .waitsFor()
-                    .ifPresent(it -> ctl.println("The rebuild waits for " + it + "."));
-                printSwitch(rebuild);
-              });
+          .ifPresent(rebuild -> {
+            print("Rebuild of " + status.name(), rebuild.progress());
+            rebuild.waitsFor().ifPresent(it -> ctl.println("The rebuild waits for " + it + "."));
+            printSwitch(rebuild);
+          });
       ctl.println("");
     }
 
@@ -144,12 +141,11 @@ final class ProjectionCommands {
       var size =
           status
               .view()
-              .map(
-                  it ->
-                      ", "
-                          + BackupCommand.count(it.rows(), "row")
-                          + ", "
-                          + ClusterCommands.bytes(it.bytes()));
+              .map(it ->
+                  ", "
+                      + BackupCommand.count(it.rows(), "row")
+                      + ", "
+                      + ClusterCommands.bytes(it.bytes()));
       ctl.println(title + ": " + AdminJson.word(status.state()) + size.orElse(""));
       var table =
           new TextTable("INSTANCE", "STATE", "NODE", "OFFSET", "LAG S", "FAILURES", "LAST FAILURE");
@@ -219,14 +215,13 @@ final class ProjectionCommands {
       }
       status
           .heldBack()
-          .ifPresent(
-              it ->
-                  ctl.println(
-                      "The projection holds back "
-                          + BackupCommand.count(it.events(), "deleted event")
-                          + ", because it has not caught up. The oldest deletion was at "
-                          + it.since().truncatedTo(ChronoUnit.SECONDS)
-                          + "."));
+          .ifPresent(it ->
+              ctl.println(
+                  "The projection holds back "
+                      + BackupCommand.count(it.events(), "deleted event")
+                      + ", because it has not caught up. The oldest deletion was at "
+                      + it.since().truncatedTo(ChronoUnit.SECONDS)
+                      + "."));
     }
   }
 

@@ -149,17 +149,16 @@ final class RepairCommands {
 
     final int run(CleanupScope cleanup) {
       var preview =
-          CleanupRun.previewAll(
-              after -> {
-                // The node lists the persistence ids in the order of their Pekko slices (1024 hash
-                // buckets), so the slice of the last id measures the progress.
-                var slice = after.map(Slices::sliceOf);
-                slice.ifPresent(it -> progress.show((double) it / Slices.COUNT, "Preview"));
-                return post(
-                    "preview-cleanup",
-                    new PreviewRequest(namespace, cleanup, after),
-                    CleanupRun.Page.class);
-              });
+          CleanupRun.previewAll(after -> {
+            // The node lists the persistence ids in the order of their Pekko slices (1024 hash
+            // buckets), so the slice of the last id measures the progress.
+            var slice = after.map(Slices::sliceOf);
+            slice.ifPresent(it -> progress.show((double) it / Slices.COUNT, "Preview"));
+            return post(
+                "preview-cleanup",
+                new PreviewRequest(namespace, cleanup, after),
+                CleanupRun.Page.class);
+          });
       progress.end();
       if (preview.changes().isEmpty() && !cleanup.byPrefix()) {
         throw new CommandException(

@@ -166,28 +166,26 @@ final class StandbyCommands {
       try (var files = new LocalFiles(MEMORY_BYTES);
           var store = coordination.open(command.location);
           var archive = Archive.at(command.location)) {
-        command.progress.of(
-            progress -> {
-              try {
-                for (var options : optionsOf(target, end)) {
-                  var prefix = target.directories().size() == 1 ? "" : options.node() + ": ";
-                  var environment = environment(files, command, prefix, progress);
-                  RestoreSource source =
-                      isBackup
-                          ? new SingleBackup(new BackupDirectory(archive.store(), ""))
-                          : new ArchiveTail(archive);
-                  nodes.add(
-                      new Standby(source, new StandbyCoordination(store), options, environment));
-                }
-                if (follows) {
-                  nodes.get(0).rehearse();
-                }
-                runToEnd(nodes, command.progress::isCancelled);
-                return null;
-              } finally {
-                nodes.forEach(Standby::close);
-              }
-            });
+        command.progress.of(progress -> {
+          try {
+            for (var options : optionsOf(target, end)) {
+              var prefix = target.directories().size() == 1 ? "" : options.node() + ": ";
+              var environment = environment(files, command, prefix, progress);
+              RestoreSource source =
+                  isBackup
+                      ? new SingleBackup(new BackupDirectory(archive.store(), ""))
+                      : new ArchiveTail(archive);
+              nodes.add(new Standby(source, new StandbyCoordination(store), options, environment));
+            }
+            if (follows) {
+              nodes.get(0).rehearse();
+            }
+            runToEnd(nodes, command.progress::isCancelled);
+            return null;
+          } finally {
+            nodes.forEach(Standby::close);
+          }
+        });
       }
     }
 
@@ -195,18 +193,15 @@ final class StandbyCommands {
       var directories = target.directories();
       var zones = RestorePlan.zonesOf(target);
       return IntStream.range(0, directories.size())
-          .mapToObj(
-              index ->
-                  new Standby.Options(
-                      directories.get(index),
-                      name == null
-                          ? Standby.Options.nodeName("node", index, directories.size())
-                          : name,
-                      zones.get(index),
-                      count == null ? directories.size() : count,
-                      target,
-                      follows ? Optional.empty() : Optional.of(end),
-                      eraseWithin == null ? DEFAULT_ERASE_WITHIN : eraseWithin))
+          .mapToObj(index ->
+              new Standby.Options(
+                  directories.get(index),
+                  name == null ? Standby.Options.nodeName("node", index, directories.size()) : name,
+                  zones.get(index),
+                  count == null ? directories.size() : count,
+                  target,
+                  follows ? Optional.empty() : Optional.of(end),
+                  eraseWithin == null ? DEFAULT_ERASE_WITHIN : eraseWithin))
           .toList();
     }
 
@@ -390,22 +385,20 @@ final class StandbyCommands {
             .state()
             .snapshots()
             .machines()
-            .forEach(
-                (name, it) ->
-                    println("  The machine group " + name + " is as of " + it.time() + "."));
+            .forEach((name, it) ->
+                println("  The machine group " + name + " is as of " + it.time() + "."));
       }
       decision.warnings().forEach(this::println);
       // Each list of peer ids is in the order of the nodes, which are sorted by name.
       shape
           .peers()
-          .forEach(
-              (group, ids) ->
-                  println(
-                      "Group "
-                          + group
-                          + " has the peers "
-                          + ids
-                          + ", in the order of the sorted node names."));
+          .forEach((group, ids) ->
+              println(
+                  "Group "
+                      + group
+                      + " has the peers "
+                      + ids
+                      + ", in the order of the sorted node names."));
       println(
           "Start each node when its `backup restore` command has exited. Configure a new"
               + " pekko-raft.archive.location, and set pekko-raft.event-store.groups = "

@@ -104,27 +104,26 @@ final class StatusCommands {
               "LAST",
               "MATCH",
               "SNAPSHOT");
-      peers.forEach(
-          (id, peer) -> {
-            var isLearner = leader.configuration().learners().contains(id);
-            var role =
-                peer.map(status -> isLearner ? "learner" : AdminJson.word(status.role()))
-                    .orElse("no reply");
-            table.styledRow(
-                role.equals("leader") ? "green" : "",
-                id,
-                role,
-                peer.map(PeerStatus::term),
-                peer.flatMap(PeerStatus::votedFor),
-                peer.map(PeerStatus::commitIndex),
-                peer.map(PeerStatus::lastApplied),
-                peer.map(PeerStatus::firstIndex),
-                peer.map(PeerStatus::lastIndex),
-                leader.peers().map(followers -> followers.get(id)).map(FollowerStatus::matchIndex),
-                peer.map(PeerStatus::snapshotBytes)
-                    .filter(size -> size > 0)
-                    .map(ClusterCommands::bytes));
-          });
+      peers.forEach((id, peer) -> {
+        var isLearner = leader.configuration().learners().contains(id);
+        var role =
+            peer.map(status -> isLearner ? "learner" : AdminJson.word(status.role()))
+                .orElse("no reply");
+        table.styledRow(
+            role.equals("leader") ? "green" : "",
+            id,
+            role,
+            peer.map(PeerStatus::term),
+            peer.flatMap(PeerStatus::votedFor),
+            peer.map(PeerStatus::commitIndex),
+            peer.map(PeerStatus::lastApplied),
+            peer.map(PeerStatus::firstIndex),
+            peer.map(PeerStatus::lastIndex),
+            leader.peers().map(followers -> followers.get(id)).map(FollowerStatus::matchIndex),
+            peer.map(PeerStatus::snapshotBytes)
+                .filter(size -> size > 0)
+                .map(ClusterCommands::bytes));
+      });
       table.print(ctl.out());
     }
   }

@@ -29,9 +29,8 @@ final class UpgradeCommand extends CtlCommand.Subcommand {
     var table = new TextTable("NODE", "FORMAT VERSIONS");
     status
         .nodes()
-        .forEach(
-            node ->
-                table.row(node.name(), node.supported().map(Object::toString).orElse("no answer")));
+        .forEach(node ->
+            table.row(node.name(), node.supported().map(Object::toString).orElse("no answer")));
     table.print(ctl.out());
     ctl.println("Format version " + status.active() + " is active.");
     ctl.println(

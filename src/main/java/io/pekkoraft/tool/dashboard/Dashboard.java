@@ -127,11 +127,10 @@ public final class Dashboard extends AllDirectives {
   private Source<ServerSentEvent, NotUsed> source(Optional<String> lastEventId) {
     var events =
         Source.<List<ServerSentEvent>>queue(settings.pageBuffer())
-            .mapMaterializedValue(
-                queue -> {
-                  observer.tell(new GroupObserver.ConnectPage(queue, lastEventId));
-                  return NotUsed.getInstance();
-                })
+            .mapMaterializedValue(queue -> {
+              observer.tell(new GroupObserver.ConnectPage(queue, lastEventId));
+              return NotUsed.getInstance();
+            })
             .mapConcat(update -> update);
     return ServerSentEvents.live(events, settings.pageTimeout());
   }

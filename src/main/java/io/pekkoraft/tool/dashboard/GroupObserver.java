@@ -96,9 +96,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   static Behavior<Message> create(Dashboard.Setup setup, EntryLabels labels) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new GroupObserver(context, timers, setup, labels)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new GroupObserver(context, timers, setup, labels)));
   }
 
   @Override
@@ -213,14 +212,12 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   private CompletionStage<ObservedPeer> poll(PeerId peer) {
     return GroupPeers.inspect(
             getContext().getSystem(), groupName, peer, settings.logEntries(), INSPECT_TIMEOUT)
-        .thenCompose(
-            details ->
-                details
-                    .<CompletionStage<ObservedPeer>>map(
-                        found -> CompletableFuture.completedStage(ObservedPeer.of(peer, found)))
-                    .orElseGet(
-                        () ->
-                            admin.status(peer).thenApply(status -> ObservedPeer.of(peer, status))));
+        .thenCompose(details ->
+            details
+                .<CompletionStage<ObservedPeer>>map(
+                    found -> CompletableFuture.completedStage(ObservedPeer.of(peer, found)))
+                .orElseGet(
+                    () -> admin.status(peer).thenApply(status -> ObservedPeer.of(peer, status))));
   }
 
   private Behavior<Message> onPolled(Polled polled) {

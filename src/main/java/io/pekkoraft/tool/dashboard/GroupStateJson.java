@@ -56,11 +56,10 @@ record GroupStateJson(
       observedPeer.status().ifPresent(status -> putStatus(peer, status));
       observedPeer
           .details()
-          .ifPresent(
-              details -> {
-                putDetails(peer, details);
-                addEntries(entries, details, labels, addedPositions);
-              });
+          .ifPresent(details -> {
+            putDetails(peer, details);
+            addEntries(entries, details, labels, addedPositions);
+          });
     }
     json.set("entries", entries);
     leader.ifPresent(status -> putFollowers(json, status));
@@ -77,12 +76,11 @@ record GroupStateJson(
   private Optional<VersionedConfiguration> configuration() {
     return leader()
         .map(RaftStatus::configuration)
-        .or(
-            () ->
-                observedPeers.stream()
-                    .flatMap(observedPeer -> observedPeer.status().stream())
-                    .map(RaftStatus::configuration)
-                    .max(Comparator.comparing(VersionedConfiguration::version)));
+        .or(() ->
+            observedPeers.stream()
+                .flatMap(observedPeer -> observedPeer.status().stream())
+                .map(RaftStatus::configuration)
+                .max(Comparator.comparing(VersionedConfiguration::version)));
   }
 
   private static void putStatus(ObjectNode peer, RaftStatus status) {
@@ -102,11 +100,10 @@ record GroupStateJson(
   private static void putDetails(ObjectNode peer, PeerDetails details) {
     details
         .electionTimeout()
-        .ifPresent(
-            countdown ->
-                peer.putObject("electionTimer")
-                    .put("remainingMillis", countdown.remaining().toMillis())
-                    .put("totalMillis", countdown.total().toMillis()));
+        .ifPresent(countdown ->
+            peer.putObject("electionTimer")
+                .put("remainingMillis", countdown.remaining().toMillis())
+                .put("totalMillis", countdown.total().toMillis()));
     details.snapshot().ifPresent(position -> peer.put("snapshot", position.index().value()));
     peer.put("tailFirst", details.first().value());
     var terms = peer.putArray("tail");
@@ -143,13 +140,12 @@ record GroupStateJson(
     var followers = json.putObject("followers");
     leader
         .followers()
-        .forEach(
-            (id, follower) ->
-                followers
-                    .putObject(id.value())
-                    .put("match", follower.matchIndex().value())
-                    .put("next", follower.nextIndex().value())
-                    .put("state", follower.state().name()));
+        .forEach((id, follower) ->
+            followers
+                .putObject(id.value())
+                .put("match", follower.matchIndex().value())
+                .put("next", follower.nextIndex().value())
+                .put("state", follower.state().name()));
   }
 
   /**

@@ -66,14 +66,12 @@ final class Customers {
     var customer = NAME_PREFIX + Integer.toHexString(random.nextInt());
     shows
         .<Reply>ask(show, replyTo -> new Buy(seat, customer, replyTo), TIMEOUT)
-        .thenAccept(
-            reply -> {
-              if (reply instanceof Taken taken && taken.customer().startsWith(NAME_PREFIX)) {
-                shows
-                    .<Reply>ask(
-                        show, replyTo -> new Cancel(seat, taken.customer(), replyTo), TIMEOUT)
-                    .thenRun(() -> buy(shows, show));
-              }
-            });
+        .thenAccept(reply -> {
+          if (reply instanceof Taken taken && taken.customer().startsWith(NAME_PREFIX)) {
+            shows
+                .<Reply>ask(show, replyTo -> new Cancel(seat, taken.customer(), replyTo), TIMEOUT)
+                .thenRun(() -> buy(shows, show));
+          }
+        });
   }
 }

@@ -50,13 +50,12 @@ public final class Demo {
     var system = ActorSystem.create(Behaviors.empty(), "demo", config);
     var launcher = Launcher.ofDemo(system);
     launcher.printEvents(RaftEventPrinter::line);
-    launcher.start(
-        () -> {
-          var group = RaftGroup.spawn(system, GROUP, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-          launcher.onStop(group::stop);
-          return new Launcher.Running(
-              route(system, group), String.format(Locale.ROOT, BANNER, launcher.dataDirectory()));
-        });
+    launcher.start(() -> {
+      var group = RaftGroup.spawn(system, GROUP, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
+      launcher.onStop(group::stop);
+      return new Launcher.Running(
+          route(system, group), String.format(Locale.ROOT, BANNER, launcher.dataDirectory()));
+    });
   }
 
   /** Returns all HTTP routes of the demo. All peers of {@code group} must run in {@code system}. */

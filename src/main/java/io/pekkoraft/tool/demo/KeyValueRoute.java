@@ -104,12 +104,10 @@ public final class KeyValueRoute extends AllDirectives {
       Query<R> query, Function<R, HttpResponse> toResponse) {
     return group
         .readWithIndex(query)
-        .thenApply(
-            read ->
-                toResponse
-                    .apply(read.result())
-                    .addHeader(
-                        RawHeader.create(INDEX_HEADER, Long.toString(read.index().value()))));
+        .thenApply(read ->
+            toResponse
+                .apply(read.result())
+                .addHeader(RawHeader.create(INDEX_HEADER, Long.toString(read.index().value()))));
   }
 
   private CompletionStage<HttpResponse> write(String key, HttpRequest request) {
@@ -133,15 +131,12 @@ public final class KeyValueRoute extends AllDirectives {
     var expected = expectedValue(request, parameters(request, "expected"));
     return group
         .propose(new Delete(key, expected))
-        .thenApply(
-            old -> {
-              if (old.text().isEmpty()) {
-                return missing();
-              }
-              return expected.map(old::is).orElse(true)
-                  ? status(StatusCodes.NO_CONTENT)
-                  : conflict();
-            });
+        .thenApply(old -> {
+          if (old.text().isEmpty()) {
+            return missing();
+          }
+          return expected.map(old::is).orElse(true) ? status(StatusCodes.NO_CONTENT) : conflict();
+        });
   }
 
   private HttpResponse missing() {
@@ -192,12 +187,11 @@ public final class KeyValueRoute extends AllDirectives {
         .filter(Matcher::matches)
         .map(ttl -> Duration.of(Long.parseLong(ttl.group(1)), unit(ttl.group(2))))
         .filter(ttl -> ttl.compareTo(MAX_TTL) <= 0)
-        .orElseThrow(
-            () ->
-                badRequest(
-                    "ttl must be a whole number with the unit ms, s, m, h or d, from 1ms to "
-                        + MAX_TTL.toDays()
-                        + "d."));
+        .orElseThrow(() ->
+            badRequest(
+                "ttl must be a whole number with the unit ms, s, m, h or d, from 1ms to "
+                    + MAX_TTL.toDays()
+                    + "d."));
   }
 
   private static ChronoUnit unit(String symbol) {

@@ -26,11 +26,10 @@ public final class NetworkPartition {
   public static void isolate(ActorSystem<?> system, Stream<Address> others) {
     var transport = ((RARP) RARP.get(system)).provider().transport();
     var bothDirections = bothDirections();
-    others.forEach(
-        other ->
-            transport.managementCommand(
-                new ThrottlerTransportAdapter.SetThrottle(
-                    other, bothDirections, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
+    others.forEach(other ->
+        transport.managementCommand(
+            new ThrottlerTransportAdapter.SetThrottle(
+                other, bothDirections, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
   }
 
   /**

@@ -109,13 +109,12 @@ final class NodeObserver {
     observed = Optional.of(node);
     var system = node.system();
     Behavior<RoleChanged> listener =
-        Behaviors.receiveMessage(
-            changed -> {
-              if (changed.group().equals(GROUP)) {
-                ifObserved(node, () -> addRole(changed.role().name(), changed.term().value()));
-              }
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(changed -> {
+          if (changed.group().equals(GROUP)) {
+            ifObserved(node, () -> addRole(changed.role().name(), changed.term().value()));
+          }
+          return Behaviors.same();
+        });
     var subscriber = system.systemActorOf(listener, "roles", Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RoleChanged.class, subscriber));
     poll(node, () -> status(system), status -> status.ifPresent(this::onStatus));
@@ -152,12 +151,11 @@ final class NodeObserver {
 
   private static CompletionStage<Optional<RaftStatus>> status(ActorSystem<?> system) {
     return ExplanationCollector.ofLocalPeers(system, POLL_TIMEOUT)
-        .thenApply(
-            peers ->
-                peers.stream()
-                    .flatMap(peer -> peer.status().stream())
-                    .filter(status -> status.group().equals(GROUP))
-                    .findFirst());
+        .thenApply(peers ->
+            peers.stream()
+                .flatMap(peer -> peer.status().stream())
+                .filter(status -> status.group().equals(GROUP))
+                .findFirst());
   }
 
   private static CompletionStage<ShardRegion.CurrentShardRegionState> region(
@@ -181,9 +179,8 @@ final class NodeObserver {
   private void onRegion(ShardRegion.CurrentShardRegionState region) {
     shards =
         region.getShards().stream()
-            .map(
-                shard ->
-                    new Shard(shard.shardId(), shard.getEntityIds().stream().sorted().toList()))
+            .map(shard ->
+                new Shard(shard.shardId(), shard.getEntityIds().stream().sorted().toList()))
             .sorted(Comparator.comparing(Shard::id))
             .toList();
   }

@@ -46,13 +46,10 @@ final class RaftEventPrinter {
    */
   void subscribe(ActorSystem<?> system, Function<RaftEvent, Optional<String>> toLine) {
     Behavior<RaftEvent> printing =
-        Behaviors.receiveMessage(
-            event -> {
-              toLine
-                  .apply(event)
-                  .ifPresent(line -> print(LocalTime.now().format(TIME) + "  " + line));
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(event -> {
+          toLine.apply(event).ifPresent(line -> print(LocalTime.now().format(TIME) + "  " + line));
+          return Behaviors.same();
+        });
     var subscriber = system.systemActorOf(printing, "console", Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, subscriber));
   }

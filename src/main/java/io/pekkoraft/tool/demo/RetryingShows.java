@@ -29,14 +29,13 @@ record RetryingShows(TicketOfficeNodes nodes, SalesLedger ledger) implements Sho
       String show, Function<ActorRef<R>, Command> command, Duration timeout) {
     var requestedAt = System.currentTimeMillis();
     return attempt(show, command, timeout)
-        .thenApply(
-            reply -> {
-              if (reply instanceof Sold sold) {
-                var sale = new Sale(show, sold.seat(), sold.customer());
-                ledger.confirm(sale, requestedAt, System.currentTimeMillis());
-              }
-              return reply;
-            });
+        .thenApply(reply -> {
+          if (reply instanceof Sold sold) {
+            var sale = new Sale(show, sold.seat(), sold.customer());
+            ledger.confirm(sale, requestedAt, System.currentTimeMillis());
+          }
+          return reply;
+        });
   }
 
   private <R> CompletionStage<R> attempt(
@@ -53,9 +52,8 @@ record RetryingShows(TicketOfficeNodes nodes, SalesLedger ledger) implements Sho
     }
     return node.get()
         .ask(show, command, ATTEMPT_TIMEOUT)
-        .exceptionallyCompose(
-            failure ->
-                attempt(show, command, remaining.minus(ATTEMPT_TIMEOUT))
-                    .exceptionallyCompose(retryFailure -> CompletableFuture.failedStage(failure)));
+        .exceptionallyCompose(failure ->
+            attempt(show, command, remaining.minus(ATTEMPT_TIMEOUT))
+                .exceptionallyCompose(retryFailure -> CompletableFuture.failedStage(failure)));
   }
 }

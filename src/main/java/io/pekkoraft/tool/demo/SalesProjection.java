@@ -105,8 +105,7 @@ final class SalesProjection {
     return PersistenceQuery.get(system)
         .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
         .<Event>currentEventsBySlices(TYPE, 0, LAST_SLICE, Offset.noOffset())
-        .map(
-            stored ->
-                Pair.create(PersistenceId.extractEntityId(stored.persistenceId()), stored.event()));
+        .map(stored ->
+            Pair.create(PersistenceId.extractEntityId(stored.persistenceId()), stored.event()));
   }
 }

@@ -38,11 +38,10 @@ final class SalesRoute {
 
   private static CompletionStage<HttpResponse> firstTable(Stream<SalesProjection> projections) {
     var first = new CompletableFuture<List<Row>>();
-    projections.forEach(
-        projection ->
-            CompletableFuture.completedStage(projection)
-                .thenCompose(SalesProjection::table)
-                .thenAccept(first::complete));
+    projections.forEach(projection ->
+        CompletableFuture.completedStage(projection)
+            .thenCompose(SalesProjection::table)
+            .thenAccept(first::complete));
     var unavailable =
         HttpProblem.unavailable(
             "No node can read the view. Check that a majority of the nodes are running, and try"

@@ -69,9 +69,8 @@ final class TicketOfficeNode {
   private CompletionStage<String> serveConsole(int port) {
     return RaftManagement.bind(system, HOST, port)
         .exceptionallyCompose(inUse -> RaftManagement.bind(system, HOST, 0))
-        .thenApply(
-            binding ->
-                RaftHttp.scheme(system) + "://" + HOST + ":" + binding.localAddress().getPort());
+        .thenApply(binding ->
+            RaftHttp.scheme(system) + "://" + HOST + ":" + binding.localAddress().getPort());
   }
 
   ActorSystem<?> system() {

@@ -140,11 +140,10 @@ final class TicketOfficeNodes {
    */
   NodeSlot slot(String id) {
     return Optional.ofNullable(slots.get(id))
-        .orElseThrow(
-            () ->
-                new ProblemException(
-                    StatusCodes.NOT_FOUND,
-                    "There is no node " + id + ". The nodes are " + ids() + "."));
+        .orElseThrow(() ->
+            new ProblemException(
+                StatusCodes.NOT_FOUND,
+                "There is no node " + id + ". The nodes are " + ids() + "."));
   }
 
   Stream<TicketOfficeNode> running() {
@@ -171,18 +170,16 @@ final class TicketOfficeNodes {
 
   private void restartDowned(NodeSlot slot) {
     startIfDown(slot)
-        .ifPresent(
-            restart ->
-                restart.whenComplete(
-                    (done, failure) -> {
-                      if (failure != null) {
-                        LOG.error(
-                            "The cluster removed node {}, and the node's automatic restart failed."
-                                + " Start the node from the ticket office's web page.",
-                            slot.id(),
-                            failure);
-                      }
-                    }));
+        .ifPresent(restart ->
+            restart.whenComplete((done, failure) -> {
+              if (failure != null) {
+                LOG.error(
+                    "The cluster removed node {}, and the node's automatic restart failed."
+                        + " Start the node from the ticket office's web page.",
+                    slot.id(),
+                    failure);
+              }
+            }));
   }
 
   private Done startNow(NodeSlot slot) {
@@ -363,12 +360,11 @@ final class TicketOfficeNodes {
       node = Optional.of(startedNode);
       observer.started(startedNode);
       systemTerminated = startedNode.terminated();
-      systemTerminated.thenRun(
-          () -> {
-            if (markDown(startedNode) && !startedNode.isStopped()) {
-              onDowned.run();
-            }
-          });
+      systemTerminated.thenRun(() -> {
+        if (markDown(startedNode) && !startedNode.isStopped()) {
+          onDowned.run();
+        }
+      });
     }
 
     /**

@@ -132,15 +132,14 @@ public final class DiskTables implements AutoCloseable {
      * entry.
      */
     void putAll(List<Entry> entries) {
-      change(
-          () -> {
-            try (var batch = new WriteBatch()) {
-              for (var entry : entries) {
-                batch.put(stored(entry.key), entry.value);
-              }
-              database.write(writes, batch);
-            }
-          });
+      change(() -> {
+        try (var batch = new WriteBatch()) {
+          for (var entry : entries) {
+            batch.put(stored(entry.key), entry.value);
+          }
+          database.write(writes, batch);
+        }
+      });
     }
 
     public void delete(byte[] key) {
@@ -206,11 +205,10 @@ public final class DiskTables implements AutoCloseable {
   }
 
   private void change(Change change) {
-    access(
-        () -> {
-          change.run();
-          return this;
-        });
+    access(() -> {
+      change.run();
+      return this;
+    });
   }
 
   private <R> R access(Access<R> access) {

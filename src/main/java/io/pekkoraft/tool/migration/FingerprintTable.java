@@ -45,10 +45,8 @@ record FingerprintTable(DiskTables.Table table) {
   Stream<OfId> all() {
     return table
         .entries()
-        .map(
-            entry ->
-                new OfId(
-                    DiskTables.textOf(entry.key()),
-                    Fingerprint.read(new RecordInput(entry.value()))));
+        .map(entry ->
+            new OfId(
+                DiskTables.textOf(entry.key()), Fingerprint.read(new RecordInput(entry.value()))));
   }
 }

@@ -112,13 +112,12 @@ final class ImportPlan {
   private FingerprintTable listTarget(RaftStorage target, ImportLog log, DiskTables tables) {
     var known = new FingerprintTable(tables.table("held"));
     var copied = log.copied();
-    target.forEachHead(
-        (id, head) ->
-            copied
-                .get(id)
-                .filter(rows -> rows.matches(head))
-                .ifPresentOrElse(
-                    rows -> known.put(id, rows), () -> outdatedIds.put(id, Fingerprint.NONE)));
+    target.forEachHead((id, head) ->
+        copied
+            .get(id)
+            .filter(rows -> rows.matches(head))
+            .ifPresentOrElse(
+                rows -> known.put(id, rows), () -> outdatedIds.put(id, Fingerprint.NONE)));
     return known;
   }
 

@@ -266,11 +266,10 @@ public final class JournalImport implements AutoCloseable {
     var copied = log.copied();
     var ids = new AtomicLong();
     CopyFailures.require(!hasSourceChanged, CopyFailures.MOVED);
-    target.forEachHead(
-        (id, head) -> {
-          CopyFailures.require(copied.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
-          ids.incrementAndGet();
-        });
+    target.forEachHead((id, head) -> {
+      CopyFailures.require(copied.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
+      ids.incrementAndGet();
+    });
     CopyFailures.require(index.isAtRest(), CopyFailures.MOVED);
     CopyFailures.require(
         ids.get() == totals.ids() && target.mark().equals(Optional.of(log.mark())), foreign);

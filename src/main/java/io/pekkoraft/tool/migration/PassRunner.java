@@ -109,15 +109,14 @@ public record PassRunner(Progress progress) {
         idle.acquireUninterruptibly();
         CompletableFuture.runAsync(() -> action.accept(chunk), threads)
             .thenRun(() -> advance(chunk))
-            .whenComplete(
-                (done, thrown) -> {
-                  if (ExceptionCauses.unwrapped(thrown) instanceof Obstacle obstacle) {
-                    obstacles.add(obstacle.getMessage());
-                  } else if (thrown != null) {
-                    failure.completeExceptionally(thrown);
-                  }
-                  idle.release();
-                });
+            .whenComplete((done, thrown) -> {
+              if (ExceptionCauses.unwrapped(thrown) instanceof Obstacle obstacle) {
+                obstacles.add(obstacle.getMessage());
+              } else if (thrown != null) {
+                failure.completeExceptionally(thrown);
+              }
+              idle.release();
+            });
       }
     } finally {
       idle.acquireUninterruptibly(THREADS);

@@ -315,10 +315,8 @@ public final class RaftStorage {
 
   private static List<SourceRow> rowsOf(String id, EventPage page) {
     return IntStream.range(0, page.events().size())
-        .mapToObj(
-            i ->
-                new SourceRow(
-                    id, new EntityItem.Event(page.events().get(i)), page.offsets().get(i)))
+        .mapToObj(i ->
+            new SourceRow(id, new EntityItem.Event(page.events().get(i)), page.offsets().get(i)))
         .toList();
   }
 
@@ -358,9 +356,8 @@ public final class RaftStorage {
   private static EntityItem itemOf(StateRecord state) {
     return state
         .payload()
-        .<EntityItem>map(
-            payload ->
-                new EntityItem.State(state.revision(), state.timestamp(), payload, state.tag()))
+        .<EntityItem>map(payload ->
+            new EntityItem.State(state.revision(), state.timestamp(), payload, state.tag()))
         .orElseGet(
             () -> new EntityItem.DeletedState(state.revision(), state.timestamp(), state.tag()));
   }
@@ -403,28 +400,26 @@ public final class RaftStorage {
               .thenCompose(done -> send(Append.imported(id, events, offsets)))
               .thenCompose(done -> requireStored(id, events, offsets));
     }
-    return steps.exceptionally(
-        failure -> {
-          var cause = ExceptionCauses.unwrapped(failure);
-          var place = id + " from " + rows.get(0).item().name();
-          throw new IllegalStateException(
-              "The target has not stored " + place + " onwards. " + cause.getMessage(), cause);
-        });
+    return steps.exceptionally(failure -> {
+      var cause = ExceptionCauses.unwrapped(failure);
+      var place = id + " from " + rows.get(0).item().name();
+      throw new IllegalStateException(
+          "The target has not stored " + place + " onwards. " + cause.getMessage(), cause);
+    });
   }
 
   private CompletionStage<Done> requireStored(
       String id, List<EventRecord> events, List<Long> offsets) {
     return send(new Replay(id, events.get(0).sequenceNr(), Long.MAX_VALUE, Long.MAX_VALUE))
-        .thenCompose(
-            page -> {
-              var all = events.size();
-              var read = page.hasMore() ? Math.min(page.events().size(), all - 1) : all;
-              requireSame(events.subList(0, read), page.events());
-              requireSame(offsets.subList(0, read), page.offsets());
-              return read == all
-                  ? done()
-                  : requireStored(id, events.subList(read, all), offsets.subList(read, all));
-            });
+        .thenCompose(page -> {
+          var all = events.size();
+          var read = page.hasMore() ? Math.min(page.events().size(), all - 1) : all;
+          requireSame(events.subList(0, read), page.events());
+          requireSame(offsets.subList(0, read), page.offsets());
+          return read == all
+              ? done()
+              : requireStored(id, events.subList(read, all), offsets.subList(read, all));
+        });
   }
 
   private CompletionStage<Optional<EntityItem>> writeAndRead(String id, SourceRow row) {
@@ -437,10 +432,8 @@ public final class RaftStorage {
       return send(new ImportHead(
               id, head.deletedTo(), head.erasedAt(), row.offset(), head.exists()))
           .thenCompose(done -> send(new Replay(id, 1, Long.MAX_VALUE, 0)))
-          .thenApply(
-              page ->
-                  Optional.of(
-                      new EntityItem.Head(page.deletedTo(), page.erasedAt(), head.exists())));
+          .thenApply(page ->
+              Optional.of(new EntityItem.Head(page.deletedTo(), page.erasedAt(), head.exists())));
     } else if (row.item() instanceof EntityItem.Snapshot snapshot) {
       return send(new SaveSnapshot(id, snapshot.value()))
           .thenCompose(done -> send(new LoadSnapshot(id, SnapshotCriteria.ALL)))

@@ -87,14 +87,13 @@ public final class SourceFindings {
 
   private static String describe(Map<String, Cases> kinds) {
     var lines = new ArrayList<String>();
-    kinds.forEach(
-        (kind, cases) -> {
-          lines.add(kind);
-          cases.first.forEach(where -> lines.add("  " + where));
-          if (cases.count > MAX_CASES) {
-            lines.add("  and " + (cases.count - MAX_CASES) + " more; --report lists all");
-          }
-        });
+    kinds.forEach((kind, cases) -> {
+      lines.add(kind);
+      cases.first.forEach(where -> lines.add("  " + where));
+      if (cases.count > MAX_CASES) {
+        lines.add("  and " + (cases.count - MAX_CASES) + " more; --report lists all");
+      }
+    });
     return String.join("\n", lines);
   }
 }

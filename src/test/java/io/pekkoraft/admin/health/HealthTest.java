@@ -66,13 +66,12 @@ class HealthTest {
     awaitAssert(() -> assertThat(await(health.ready()).problems()).isEmpty());
 
     group.admin().startPeer(PeerId.of("p1"));
-    awaitAssert(
-        () ->
-            assertThat(await(health.ready()).problems())
-                .singleElement()
-                .asString()
-                .startsWith("kv/p1 has failed: ")
-                .contains("the new version can't read the old state"));
+    awaitAssert(() ->
+        assertThat(await(health.ready()).problems())
+            .singleElement()
+            .asString()
+            .startsWith("kv/p1 has failed: ")
+            .contains("the new version can't read the old state"));
     assertThat(await(health.started()).isHealthy()).isFalse();
     assertThat(await(health.alive()).isHealthy()).isTrue();
 
@@ -109,10 +108,9 @@ class HealthTest {
       awaitAssert(() -> assertThat(await(checks.ready()).problems()).isEmpty());
 
       var away = Files.move(data, temporary.resolve("away"));
-      awaitAssert(
-          () ->
-              assertThat(await(checks.ready()).problems())
-                  .anyMatch(problem -> problem.description().contains(data + "] are gone")));
+      awaitAssert(() ->
+          assertThat(await(checks.ready()).problems())
+              .anyMatch(problem -> problem.description().contains(data + "] are gone")));
 
       Files.move(away, data);
       awaitAssert(() -> assertThat(await(checks.ready()).problems()).isEmpty());

@@ -81,15 +81,14 @@ class ApplicationTestsTest {
   void temporaryStores() throws Exception {
     var all =
         Stream.of(true, true, false)
-            .map(
-                isNode -> {
-                  var system =
-                      isNode
-                          ? systems.startNode("n1", "store", production + TEST)
-                          : systems.start("n1", TEST);
-                  assertThat(Node.get(system).ready()).isCompleted();
-                  return system;
-                })
+            .map(isNode -> {
+              var system =
+                  isNode
+                      ? systems.startNode("n1", "store", production + TEST)
+                      : systems.start("n1", TEST);
+              assertThat(Node.get(system).ready()).isCompleted();
+              return system;
+            })
             .toList();
 
     for (var system : all) {

@@ -279,9 +279,8 @@ class ClusterWithoutJournalTest {
     var store = RaftStore.get(nodes.system("n1"));
     List.<Runnable>of(
             store::ready, store::groups, store::erase, store::storedEntities, store::projections)
-        .forEach(
-            call ->
-                assertThatThrownBy(call::run).hasMessageContaining("This cluster has no journal"));
+        .forEach(call ->
+            assertThatThrownBy(call::run).hasMessageContaining("This cluster has no journal"));
   }
 
   @Test

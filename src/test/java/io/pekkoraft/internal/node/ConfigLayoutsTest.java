@@ -53,15 +53,10 @@ class ConfigLayoutsTest {
   private enum Layout {
     NAMED_BLOCK(text -> inBlock(text).getConfig("shop")),
     LIFTED_BLOCK(text -> inBlock(text).getConfig("shop").withFallback(inBlock(text))),
-    RESOLVED_FIRST(
-        text ->
-            ConfigFactory.parseString(text)
-                .resolve()
-                .withFallback(ConfigFactory.defaultReference())),
-    BARE_FILE_NAME(
-        text ->
-            ConfigFactory.load(
-                ConfigFactory.parseFile(Files.writeString(BARE_FILE, text).toFile()))),
+    RESOLVED_FIRST(text ->
+        ConfigFactory.parseString(text).resolve().withFallback(ConfigFactory.defaultReference())),
+    BARE_FILE_NAME(text ->
+        ConfigFactory.load(ConfigFactory.parseFile(Files.writeString(BARE_FILE, text).toFile()))),
     RESOURCE_IN_DIRECTORY(Layout::inDirectory);
 
     private final Function<String, Config> load;

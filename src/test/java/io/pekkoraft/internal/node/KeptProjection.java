@@ -55,11 +55,10 @@ public final class KeptProjection implements AutoCloseable {
                 EventSourcedProvider.<String>eventsBySlices(
                     system, RaftReadJournal.Identifier(), "Note", 0, 1023),
                 () ->
-                    Handler.fromFunction(
-                        envelope -> {
-                          handled.add(envelope.event());
-                          return CompletableFuture.completedStage(Done.done());
-                        }))
+                    Handler.fromFunction(envelope -> {
+                      handled.add(envelope.event());
+                      return CompletableFuture.completedStage(Done.done());
+                    }))
             .withSaveOffset(1, Duration.ofMillis(10));
     system.systemActorOf(ProjectionBehavior.create(projection), NAME, Props.empty());
   }

@@ -142,12 +142,11 @@ class StartChecksTest {
             .client()
             .ask(TestEvents.append("New|1", 1, 1), Duration.ofSeconds(2));
     assertThatThrownBy(() -> await(write)).isInstanceOf(ExecutionException.class);
-    awaitUntil(
-        () ->
-            await(Health.get(mixed).ready())
-                .problems()
-                .toString()
-                .contains("but the log of its group"));
+    awaitUntil(() ->
+        await(Health.get(mixed).ready())
+            .problems()
+            .toString()
+            .contains("but the log of its group"));
     systems.close();
     assertThatThrownBy(() -> systems.start("older", ""))
         .hasMessageContainingAll("but the log of its group", "Restore a backup");
@@ -180,11 +179,10 @@ class StartChecksTest {
     writeFifty(nodes.get(0), "ac", "c");
     // A follower notices it only when its group's log has reached the last batch of its store.
     var ids = new AtomicInteger();
-    awaitUntil(
-        () -> {
-          await(Notebook.write(nodes.get(0), "Other|" + ids.incrementAndGet(), "x"));
-          return ahead.stream().noneMatch(Files::exists);
-        });
+    awaitUntil(() -> {
+      await(Notebook.write(nodes.get(0), "Other|" + ids.incrementAndGet(), "x"));
+      return ahead.stream().noneMatch(Files::exists);
+    });
     awaitUntil(() -> await(Health.get(nodes.get(0)).ready()).problems().isEmpty());
     PersistenceSystems.stop(nodes.get(2));
     writeFifty(nodes.get(0), "acd", "d");

@@ -356,10 +356,9 @@ class StoredFormatsTest {
     var onlyPlainGroups = "pekko.actor.typed.library-extensions = []";
     for (var settings : List.of("", clusterSettings(), onlyPlainGroups)) {
       try (var systems = new PersistenceSystems(directory, 3)) {
-        assertThatThrownBy(
-                () ->
-                    RaftGroup.spawn(
-                        systems.start("data", settings), "sum", Set.of(PEER), SumMachine::new))
+        assertThatThrownBy(() ->
+                RaftGroup.spawn(
+                    systems.start("data", settings), "sum", Set.of(PEER), SumMachine::new))
             .hasMessageStartingWith("The data directory")
             .hasMessageContainingAll(reason);
       }

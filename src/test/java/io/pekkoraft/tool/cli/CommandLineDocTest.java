@@ -135,10 +135,9 @@ class CommandLineDocTest {
     }
     assertThat(commands)
         .hasSizeGreaterThan(20)
-        .allSatisfy(
-            command ->
-                assertThatCode(() -> Main.commandLine().parseArgs(command.split(" +")))
-                    .doesNotThrowAnyException());
+        .allSatisfy(command ->
+            assertThatCode(() -> Main.commandLine().parseArgs(command.split(" +")))
+                .doesNotThrowAnyException());
   }
 
   /** Starts an HTTP server for the group, and returns its endpoint. */

@@ -113,11 +113,10 @@ class CtlTranscriptsTest {
 
   private static Stream<String> subcommandsOf(CommandLine command) {
     return command.getSubcommands().entrySet().stream()
-        .flatMap(
-            sub ->
-                Stream.concat(
-                    Stream.of(sub.getKey()),
-                    subcommandsOf(sub.getValue()).map(name -> sub.getKey() + " " + name)));
+        .flatMap(sub ->
+            Stream.concat(
+                Stream.of(sub.getKey()),
+                subcommandsOf(sub.getValue()).map(name -> sub.getKey() + " " + name)));
   }
 
   @Test

@@ -69,15 +69,14 @@ class EventStoreDirectoryTest {
 
   @BeforeEach
   void writeAroundCheckpoint() {
-    withGroup(
-        (system, group) -> {
-          await(group.propose(batch(1)));
-          for (var peer : PEERS) {
-            await(NodeStore.get(system).replica(GROUP, peer).whenStored(1));
-            await(group.admin().takeSnapshot(peer, Duration.ofSeconds(30)));
-          }
-          await(group.propose(batch(2)));
-        });
+    withGroup((system, group) -> {
+      await(group.propose(batch(1)));
+      for (var peer : PEERS) {
+        await(NodeStore.get(system).replica(GROUP, peer).whenStored(1));
+        await(group.admin().takeSnapshot(peer, Duration.ofSeconds(30)));
+      }
+      await(group.propose(batch(2)));
+    });
   }
 
   private String verify() {
@@ -87,24 +86,23 @@ class EventStoreDirectoryTest {
   @Test
   @DisplayName("the replicas restart with their data, refuse to skip entries, and can be erased")
   void restartAndErase() {
-    withGroup(
-        (system, group) -> {
-          for (var peer : PEERS) {
-            var replica = NodeStore.get(system).replica(GROUP, peer);
-            await(replica.whenStored(2));
-            assertThat(await(replica.read(2, view -> view.get(KEY))).orElseThrow()).hasSize(2);
-          }
-          assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(99), PeerId.setOf())))
-              .hasMessageContaining("can't undo");
-          await(group.stop());
-          await(
-              PeerStorage.erase(
-                  system,
-                  GROUP,
-                  PEERS.first(),
-                  PeerSettings.create(system),
-                  new ReplicaStateMachine()));
-        });
+    withGroup((system, group) -> {
+      for (var peer : PEERS) {
+        var replica = NodeStore.get(system).replica(GROUP, peer);
+        await(replica.whenStored(2));
+        assertThat(await(replica.read(2, view -> view.get(KEY))).orElseThrow()).hasSize(2);
+      }
+      assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(99), PeerId.setOf())))
+          .hasMessageContaining("can't undo");
+      await(group.stop());
+      await(
+          PeerStorage.erase(
+              system,
+              GROUP,
+              PEERS.first(),
+              PeerSettings.create(system),
+              new ReplicaStateMachine()));
+    });
 
     assertThat(data.resolve("state").toFile().list((parent, name) -> name.startsWith(GROUP)))
         .containsExactlyInAnyOrder("stored.p2", "stored.p3");

@@ -206,13 +206,12 @@ class ExportCommandTest {
     var next = written.get();
     var id = TestEvents.idInGroup("Chain", next % GROUPS, GROUPS);
     return persist(id, 1 + next / GROUPS, "" + next, "chain")
-        .thenComposeAsync(
-            done -> {
-              written.incrementAndGet();
-              return isStopped.get()
-                  ? CompletableFuture.completedStage(null)
-                  : countUp(written, isStopped);
-            });
+        .thenComposeAsync(done -> {
+          written.incrementAndGet();
+          return isStopped.get()
+              ? CompletableFuture.completedStage(null)
+              : countUp(written, isStopped);
+        });
   }
 
   private static List<Integer> chainIn(List<JsonNode> lines) {

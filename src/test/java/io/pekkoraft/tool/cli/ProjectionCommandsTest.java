@@ -253,12 +253,10 @@ class ProjectionCommandsTest {
     var isBroken = new AtomicBoolean(true);
     Supplier<Handler<EventEnvelope<Account.Changed>>> handler =
         () ->
-            Handler.fromFunction(
-                envelope ->
-                    isBroken.get()
-                        ? CompletableFuture.failedStage(
-                            new IllegalStateException("No mailbox " + ANN))
-                        : CompletableFuture.completedStage(Done.done()));
+            Handler.fromFunction(envelope ->
+                isBroken.get()
+                    ? CompletableFuture.failedStage(new IllegalStateException("No mailbox " + ANN))
+                    : CompletableFuture.completedStage(Done.done()));
     run(
         RaftProjection.atLeastOnce(ProjectionId.of("mail&more", "all"), deposits(), handler)
             .withRestartBackoff(BACKOFF, BACKOFF, 0));

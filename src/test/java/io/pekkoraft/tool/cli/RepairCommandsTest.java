@@ -350,11 +350,10 @@ class RepairCommandsTest {
     var ids = IntStream.range(0, 600).mapToObj(it -> "Order|" + it);
     await(
         CompletionStages.all(
-            ids.map(
-                    id ->
-                        plugin
-                            .ask(TestEvents.append(id, 1, 1))
-                            .thenCompose(done -> plugin.ask(new DeleteEvents(id, 1))))
+            ids.map(id ->
+                    plugin
+                        .ask(TestEvents.append(id, 1, 1))
+                        .thenCompose(done -> plugin.ask(new DeleteEvents(id, 1))))
                 .toList()));
     await(Notebook.write(system, "Order|open", "a"));
 

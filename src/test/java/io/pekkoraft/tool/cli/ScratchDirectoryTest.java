@@ -32,15 +32,13 @@ class ScratchDirectoryTest {
   @DisplayName("only the user can read the directory, and it is deleted after its use")
   void isPrivate() {
     new ScratchDirectory(parent)
-        .use(
-            scratch -> {
-              assertThatCode(
-                      () ->
-                          assertThat(Files.getPosixFilePermissions(fill(scratch)))
-                              .isEqualTo(PosixFilePermissions.fromString("rwx------")))
-                  .doesNotThrowAnyException();
-              return scratch;
-            });
+        .use(scratch -> {
+          assertThatCode(() ->
+                  assertThat(Files.getPosixFilePermissions(fill(scratch)))
+                      .isEqualTo(PosixFilePermissions.fromString("rwx------")))
+              .doesNotThrowAnyException();
+          return scratch;
+        });
 
     assertThat(parent).isEmptyDirectory();
   }
@@ -48,15 +46,13 @@ class ScratchDirectoryTest {
   @Test
   @DisplayName("data that does not fit is rejected with advice, and the directory is deleted")
   void noRoom() {
-    assertThatThrownBy(
-            () ->
-                new ScratchDirectory(parent)
-                    .use(
-                        scratch -> {
-                          fill(scratch);
-                          scratch.requireRoom().accept(1L << 60);
-                          return scratch;
-                        }))
+    assertThatThrownBy(() ->
+            new ScratchDirectory(parent)
+                .use(scratch -> {
+                  fill(scratch);
+                  scratch.requireRoom().accept(1L << 60);
+                  return scratch;
+                }))
         .hasMessageContainingAll("more of free space", "--scratch-dir");
 
     assertThat(parent).isEmptyDirectory();
@@ -69,12 +65,11 @@ class ScratchDirectoryTest {
     var unrelated = age(Files.createDirectory(parent.resolve("other")));
 
     new ScratchDirectory(parent)
-        .use(
-            running -> {
-              var own = age(fill(running));
-              new ScratchDirectory(parent).use(ScratchArea::directory);
-              return assertThat(own.resolve("data")).exists();
-            });
+        .use(running -> {
+          var own = age(fill(running));
+          new ScratchDirectory(parent).use(ScratchArea::directory);
+          return assertThat(own.resolve("data")).exists();
+        });
 
     assertThat(killed).doesNotExist();
     assertThat(unrelated).exists();
@@ -86,12 +81,11 @@ class ScratchDirectoryTest {
 
     public static void main(String[] arguments) {
       new ScratchDirectory(Path.of(arguments[0]))
-          .use(
-              scratch -> {
-                fill(scratch);
-                System.out.println("filled");
-                return new CompletableFuture<Void>().join();
-              });
+          .use(scratch -> {
+            fill(scratch);
+            System.out.println("filled");
+            return new CompletableFuture<Void>().join();
+          });
     }
   }
 

@@ -58,11 +58,10 @@ class ConnectedPageTest {
     var queue = Source.<List<ServerSentEvent>>queue(2).to(Sink.cancelled()).run(kit.system());
     var page = new ConnectedPage(queue);
     kit.createTestProbe()
-        .awaitAssert(
-            () -> {
-              assertThat(page.tell(event(0))).isFalse();
-              return true;
-            });
+        .awaitAssert(() -> {
+          assertThat(page.tell(event(0))).isFalse();
+          return true;
+        });
   }
 
   private static ServerSentEvent event(int number) {

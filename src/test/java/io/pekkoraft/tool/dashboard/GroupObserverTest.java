@@ -88,11 +88,10 @@ class GroupObserverTest {
     next(page); // Skips the hello message.
     var firstEvent = page.pull().toCompletableFuture();
     kit.createTestProbe()
-        .awaitAssert(
-            () -> {
-              publishEventInTerm(1); // The observer may not have subscribed to the events yet.
-              return assertThat(firstEvent).isDone();
-            });
+        .awaitAssert(() -> {
+          publishEventInTerm(1); // The observer may not have subscribed to the events yet.
+          return assertThat(firstEvent).isDone();
+        });
     for (var term = 2; term <= 101; term++) {
       publishEventInTerm(term);
       awaitTerm(page, term); // One at a time, because the page has a small buffer.

@@ -121,12 +121,11 @@ class DashboardHttpTest {
   }
 
   private Page openPage(String... headers) {
-    return retryUntilAccepted(
-        () -> {
-          var page = new Page(headers);
-          assertThat(page.next().type()).isEqualTo("hello");
-          return page;
-        });
+    return retryUntilAccepted(() -> {
+      var page = new Page(headers);
+      assertThat(page.next().type()).isEqualTo("hello");
+      return page;
+    });
   }
 
   /**

@@ -168,10 +168,8 @@ class PackagedTest {
           .contains("io/pekkoraft/internal/node/http/console/console.html")
           .doesNotContain("application.conf", "logback.xml")
           .noneMatch(name -> name.matches("(io/pekkoraft/tool|picocli|ticket-office).*"))
-          .noneMatch(
-              name ->
-                  name.matches(
-                      ".*(ReadOnlyWal|FaultInjection|NetworkPartition|[dD]ashboard|uplot).*"));
+          .noneMatch(name ->
+              name.matches(".*(ReadOnlyWal|FaultInjection|NetworkPartition|[dD]ashboard|uplot).*"));
     }
   }
 
@@ -223,11 +221,10 @@ class PackagedTest {
     var classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(element -> !optional.matcher(new File(element).getName()).find())
-            .map(
-                element ->
-                    element.endsWith("classes") && !element.endsWith("test-classes")
-                        ? library().getPath()
-                        : element)
+            .map(element ->
+                element.endsWith("classes") && !element.endsWith("test-classes")
+                    ? library().getPath()
+                    : element)
             .collect(Collectors.joining(File.pathSeparator));
     var options = new ArrayList<>(List.of(settings));
     options.add("-Dpekko-raft.data-dir=" + data);

@@ -172,12 +172,8 @@ class TicketOfficeBrowserTest {
     // The shards have not waited for the lease of the killed node.
     var console =
         new HttpTestClient(URI.create(browser.find(LEADER + " a").getAttribute("href")).getPort());
-    awaitUntil(
-        () ->
-            console
-                .get("/raft/cluster")
-                .text()
-                .contains(Eviction.Reason.PROCESS_ENDED.description()));
+    awaitUntil(() ->
+        console.get("/raft/cluster").text().contains(Eviction.Reason.PROCESS_ENDED.description()));
     var commitIndex = number(LEADER + " .commit");
 
     browser.click(killed + " button");

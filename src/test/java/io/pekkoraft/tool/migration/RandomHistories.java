@@ -154,13 +154,9 @@ public final class RandomHistories {
     highest
         .keySet()
         .forEach(id -> assertThat(copy.replay(id, 1)).as(id).isEqualTo(old.replay(id, 1)));
-    snapshots.forEach(
-        (id, numbers) ->
-            numbers.forEach(
-                number ->
-                    assertThat(copy.recover(id, number))
-                        .as(id)
-                        .isEqualTo(old.recover(id, number))));
+    snapshots.forEach((id, numbers) ->
+        numbers.forEach(number ->
+            assertThat(copy.recover(id, number)).as(id).isEqualTo(old.recover(id, number))));
   }
 
   /**
@@ -192,13 +188,9 @@ public final class RandomHistories {
     return (withOffsets
             ? events
             : events.sorted(Comparator.comparing(EventEnvelope::persistenceId)))
-        .map(
-            it ->
-                List.of(
-                    it.persistenceId(),
-                    it.sequenceNr(),
-                    it.event(),
-                    withOffsets ? it.offset() : ""))
+        .map(it ->
+            List.of(
+                it.persistenceId(), it.sequenceNr(), it.event(), withOffsets ? it.offset() : ""))
         .toList();
   }
 

@@ -189,14 +189,12 @@ final class Benchmark implements Callable<Integer> {
     var steps =
         IntStream.rangeClosed(1, repeats)
             .boxed()
-            .flatMap(
-                round ->
-                    measured.stream()
-                        .flatMap(
-                            system ->
-                                workloads.stream()
-                                    .filter(each -> system.processes() > 1 || !each.stopsPeers())
-                                    .map(workload -> new Step(round, system, workload))));
+            .flatMap(round ->
+                measured.stream()
+                    .flatMap(system ->
+                        workloads.stream()
+                            .filter(each -> system.processes() > 1 || !each.stopsPeers())
+                            .map(workload -> new Step(round, system, workload))));
     if (!inTurns) {
       return steps.toList();
     }

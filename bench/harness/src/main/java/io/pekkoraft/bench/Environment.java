@@ -27,13 +27,12 @@ final class Environment {
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setParameterExceptionHandler(
                 (invalid, all) -> refuse(invalid.getMessage(), invalid.getCommandLine()))
-            .setExecutionExceptionHandler(
-                (failure, failed, parsed) -> {
-                  if (failure instanceof IllegalArgumentException) {
-                    return refuse(failure.getMessage(), failed);
-                  }
-                  throw failure;
-                });
+            .setExecutionExceptionHandler((failure, failed, parsed) -> {
+              if (failure instanceof IllegalArgumentException) {
+                return refuse(failure.getMessage(), failed);
+              }
+              throw failure;
+            });
     System.exit(line.execute(arguments));
   }
 

@@ -135,17 +135,16 @@ final class Quick implements Callable<Integer> {
     }
     new Summary(log.runs(), own, List.of())
         .spread(own, ROWS.get(0).workload(), Metric.P50)
-        .ifPresent(
-            p50 ->
-                System.out.printf(
-                    Locale.ROOT,
-                    "%nA synced write of the disk takes %.2f ms (median). A single command in"
-                        + " flight takes %.2f ms, %.1f times as long; the goal is at most %.1f"
-                        + " times.%n",
-                    syncedWrite,
-                    p50.median(),
-                    p50.median() / syncedWrite,
-                    GOAL_SYNCED_WRITES));
+        .ifPresent(p50 ->
+            System.out.printf(
+                Locale.ROOT,
+                "%nA synced write of the disk takes %.2f ms (median). A single command in"
+                    + " flight takes %.2f ms, %.1f times as long; the goal is at most %.1f"
+                    + " times.%n",
+                syncedWrite,
+                p50.median(),
+                p50.median() / syncedWrite,
+                GOAL_SYNCED_WRITES));
   }
 
   private static String median(Summary summary, Workload workload, Metric metric) {

@@ -57,12 +57,11 @@ enum Scenario {
       }
       case GROUPS ->
           Stream.of(1, 10, 100, 1000)
-              .map(
-                  groups ->
-                      RaftSystem.PEKKO_RAFT
-                          .withName(groups == 1 ? "1 group" : groups + " groups")
-                          .withConfig("groups.conf")
-                          .withProperty("bench.groups", "" + groups))
+              .map(groups ->
+                  RaftSystem.PEKKO_RAFT
+                      .withName(groups == 1 ? "1 group" : groups + " groups")
+                      .withConfig("groups.conf")
+                      .withProperty("bench.groups", "" + groups))
               .toList();
 
       case CLUSTER_SIZE ->

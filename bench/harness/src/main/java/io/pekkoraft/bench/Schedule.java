@@ -160,17 +160,16 @@ final class Schedule {
   private void report(Measurement measurement) {
     measurement
         .values()
-        .forEach(
-            (metric, value) -> {
-              if (metric == Metric.THROUGHPUT || measurement.values().size() == 1) {
-                print("    %s: %s", metric.title(), metric.format(value));
-              }
-              if (metric == Metric.FAILURES && value > 0) {
-                print(
-                    "    %s requests have failed; see %s",
-                    metric.format(value), settings.directories.logs());
-              }
-            });
+        .forEach((metric, value) -> {
+          if (metric == Metric.THROUGHPUT || measurement.values().size() == 1) {
+            print("    %s: %s", metric.title(), metric.format(value));
+          }
+          if (metric == Metric.FAILURES && value > 0) {
+            print(
+                "    %s requests have failed; see %s",
+                metric.format(value), settings.directories.logs());
+          }
+        });
   }
 
   /** The running cluster of a system, or a new one that is warmed up. */

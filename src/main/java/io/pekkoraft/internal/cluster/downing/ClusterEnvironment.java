@@ -95,12 +95,11 @@ final class ClusterEnvironment implements DowningEnvironment {
   public void logDowned(NodeIncarnation member) {
     table()
         .flatMap(table -> table.evictionOf(member))
-        .ifPresent(
-            eviction ->
-                LOG.warn(
-                    "Member {} is downed. It was evicted because {}.",
-                    member,
-                    eviction.reason().description()));
+        .ifPresent(eviction ->
+            LOG.warn(
+                "Member {} is downed. It was evicted because {}.",
+                member,
+                eviction.reason().description()));
   }
 
   @Override
@@ -149,11 +148,10 @@ final class ClusterEnvironment implements DowningEnvironment {
         .directory()
         .orElseThrow()
         .present()
-        .forEach(
-            (id, node) ->
-                table
-                    .dataDirNumberOf(id)
-                    .ifPresent(number -> present.put(number, node.membership().self())));
+        .forEach((id, node) ->
+            table
+                .dataDirNumberOf(id)
+                .ifPresent(number -> present.put(number, node.membership().self())));
     return present;
   }
 

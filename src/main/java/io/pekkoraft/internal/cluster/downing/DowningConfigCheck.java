@@ -85,14 +85,13 @@ public final class DowningConfigCheck {
                 .sorted()
                 .map(role -> ConfigUtil.joinPath("role", role, "min-nr-of-members")))
         .filter(key -> cluster.hasPath(key) && cluster.getInt(key) > 1)
-        .forEach(
-            key ->
-                warnings.add(
-                    warning(
-                        cluster,
-                        key,
-                        "keeps a new shard coordinator from starting any shard while fewer than"
-                            + " this number of members are running")));
+        .forEach(key ->
+            warnings.add(
+                warning(
+                    cluster,
+                    key,
+                    "keeps a new shard coordinator from starting any shard while fewer than"
+                        + " this number of members are running")));
     if (SettingsReader.durationOrOff(cluster, "down-removal-margin")
         .filter(margin -> !margin.isZero())
         .isPresent()) {
@@ -147,17 +146,16 @@ public final class DowningConfigCheck {
     return Stream.of("singleton.use-lease", "sharding.coordinator-singleton.use-lease")
         .filter(key -> hasLease(cluster, key))
         .limit(1)
-        .map(
-            key ->
-                warning(
-                        cluster,
-                        key,
-                        "can make singleton proxies and shard regions hang after a singleton or a"
-                            + " shard coordinator has lost that lease")
-                    + " A singleton can use Locks.withLock instead, and shards can use "
-                    + CLUSTER
-                    + SHARD_LEASE
-                    + ".")
+        .map(key ->
+            warning(
+                    cluster,
+                    key,
+                    "can make singleton proxies and shard regions hang after a singleton or a"
+                        + " shard coordinator has lost that lease")
+                + " A singleton can use Locks.withLock instead, and shards can use "
+                + CLUSTER
+                + SHARD_LEASE
+                + ".")
         .toList();
   }
 

@@ -38,13 +38,12 @@ record PekkoMembers(Cluster cluster) implements ClusterMembers {
     return StreamSupport.stream(state.getMembers().spliterator(), false)
         .filter(member -> member.dataCenter().equals(cluster.selfDataCenter()))
         .sorted(Member.ageOrdering())
-        .map(
-            member ->
-                new MemberState(
-                    incarnation(member.uniqueAddress()),
-                    STATUSES.getOrDefault(member.status(), Status.UP),
-                    !state.getUnreachable().contains(member),
-                    cluster.failureDetector().isAvailable(member.address())))
+        .map(member ->
+            new MemberState(
+                incarnation(member.uniqueAddress()),
+                STATUSES.getOrDefault(member.status(), Status.UP),
+                !state.getUnreachable().contains(member),
+                cluster.failureDetector().isAvailable(member.address())))
         .toList();
   }
 

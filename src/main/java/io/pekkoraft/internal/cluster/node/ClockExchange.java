@@ -118,13 +118,12 @@ final class ClockExchange {
     var others = new HashMap<String, Optional<Address>>();
     table
         .dataDirs()
-        .forEach(
-            (number, dataDir) -> {
-              if (!dataDir.state().isLost() && !hasLeftWithoutReplicas(table, number)) {
-                var address = placement.nodeOf(PlacementTable.peerOn(number));
-                others.merge(dataDir.node(), address, (one, other) -> one.or(() -> other));
-              }
-            });
+        .forEach((number, dataDir) -> {
+          if (!dataDir.state().isLost() && !hasLeftWithoutReplicas(table, number)) {
+            var address = placement.nodeOf(PlacementTable.peerOn(number));
+            others.merge(dataDir.node(), address, (one, other) -> one.or(() -> other));
+          }
+        });
     var self = ownDataDir.map(table.dataDirs()::get).map(PlacementTable.DataDir::node);
     var isSource = self.filter(others::containsKey).isPresent();
     self.ifPresent(others::remove);
@@ -157,12 +156,11 @@ final class ClockExchange {
       calls
           .orElseThrow()
           .call(address, new byte[0], TIMEOUT)
-          .thenAccept(
-              reply ->
-                  clock.receive(
-                      source,
-                      sent,
-                      RaftCbor.read(Bytes.wrap(reply.getValue()), ClusterClock.Report.class)))
+          .thenAccept(reply ->
+              clock.receive(
+                  source,
+                  sent,
+                  RaftCbor.read(Bytes.wrap(reply.getValue()), ClusterClock.Report.class)))
           .whenComplete((done, noAnswer) -> inFlight.remove(source));
     }
   }

@@ -186,23 +186,22 @@ public final class ClusterNode {
             .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
             .toList();
     return StartupRequest.whileAnswersArrive(system, requests, START_PATIENCE)
-        .thenApply(
-            silent -> {
-              if (silent > 0) {
-                LOG.warn(
-                    "The event store has started, but {} of the {} groups do not answer yet. If"
-                        + " this lasts, see `pekko-raft ctl placement` and `pekko-raft ctl"
-                        + " explain`.",
-                    silent,
-                    groups.size());
-              } else {
-                LOG.info(
-                    "The event store has started: {} of {} groups answer.",
-                    groups.size(),
-                    groups.size());
-              }
-              return Done.done();
-            });
+        .thenApply(silent -> {
+          if (silent > 0) {
+            LOG.warn(
+                "The event store has started, but {} of the {} groups do not answer yet. If"
+                    + " this lasts, see `pekko-raft ctl placement` and `pekko-raft ctl"
+                    + " explain`.",
+                silent,
+                groups.size());
+          } else {
+            LOG.info(
+                "The event store has started: {} of {} groups answer.",
+                groups.size(),
+                groups.size());
+          }
+          return Done.done();
+        });
   }
 
   private void fail(Throwable reason) {

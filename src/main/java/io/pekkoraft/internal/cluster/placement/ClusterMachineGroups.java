@@ -160,15 +160,14 @@ final class ClusterMachineGroups implements MachineGroups {
     return serving().stream()
         .filter(name -> own.contains(name) && known.machines().find(name).isEmpty())
         .filter(name -> !known.observation().machines().of(name).isEmpty())
-        .map(
-            name ->
-                Problem.notReady(
-                    "This node has a replica of the machine group "
-                        + name
-                        + ", and waits for ClusterRaft.init to be called for that group. Once the"
-                        + " node has run for "
-                        + INIT_PATIENCE.toSeconds()
-                        + " s, the missing call no longer keeps it from being ready."))
+        .map(name ->
+            Problem.notReady(
+                "This node has a replica of the machine group "
+                    + name
+                    + ", and waits for ClusterRaft.init to be called for that group. Once the"
+                    + " node has run for "
+                    + INIT_PATIENCE.toSeconds()
+                    + " s, the missing call no longer keeps it from being ready."))
         .toList();
   }
 }

@@ -251,13 +251,11 @@ public final class ClusterPlacement implements Placement {
     var peers = new TreeMap<String, List<PeerId>>();
     knownPlacement
         .table()
-        .ifPresent(
-            table -> {
-              for (var group : table.groups().keySet()) {
-                peers.put(
-                    group, table.dataDirsOf(group).stream().map(PlacementTable::peerOn).toList());
-              }
-            });
+        .ifPresent(table -> {
+          for (var group : table.groups().keySet()) {
+            peers.put(group, table.dataDirsOf(group).stream().map(PlacementTable::peerOn).toList());
+          }
+        });
     peers.remove(PlacementTable.GROUP);
     return peers;
   }
@@ -286,11 +284,10 @@ public final class ClusterPlacement implements Placement {
   public Optional<MembershipDiagnosis> membership() {
     return knownPlacement
         .table()
-        .flatMap(
-            table ->
-                knownPlacement
-                    .directory()
-                    .map(directory -> new MembershipDiagnosis(cluster, directory, table)));
+        .flatMap(table ->
+            knownPlacement
+                .directory()
+                .map(directory -> new MembershipDiagnosis(cluster, directory, table)));
   }
 
   @Override
@@ -329,10 +326,9 @@ public final class ClusterPlacement implements Placement {
         .or(this::notFormedProblem)
         .or(this::unverifiedClusterProblem)
         .map(List::of)
-        .orElseGet(
-            () ->
-                Stream.concat(unreachableGroupProblem().stream(), notStartedProblems().stream())
-                    .toList());
+        .orElseGet(() ->
+            Stream.concat(unreachableGroupProblem().stream(), notStartedProblems().stream())
+                .toList());
   }
 
   private Optional<Problem> unverifiedClusterProblem() {
@@ -360,39 +356,32 @@ public final class ClusterPlacement implements Placement {
     return knownPlacement
         .table()
         .filter(table -> table.version() == 0)
-        .map(
-            first ->
-                first.groups().get(PlacementTable.GROUP).stream()
-                    .map(dataDir -> first.dataDirs().get(dataDir).node())
-                    .toList())
-        .map(
-            founders ->
-                Problem.notReady(
-                    "The cluster is starting for the first time, and waits for the first replicas"
-                        + " on these nodes: "
-                        + founders
-                        + ". This normally takes a few seconds after all of them have started. If"
-                        + " it persists because one of them has lost its disk, and no data was"
-                        + " ever written, stop all nodes and start them with empty data"
-                        + " directories."));
+        .map(first ->
+            first.groups().get(PlacementTable.GROUP).stream()
+                .map(dataDir -> first.dataDirs().get(dataDir).node())
+                .toList())
+        .map(founders ->
+            Problem.notReady(
+                "The cluster is starting for the first time, and waits for the first replicas"
+                    + " on these nodes: "
+                    + founders
+                    + ". This normally takes a few seconds after all of them have started. If"
+                    + " it persists because one of them has lost its disk, and no data was"
+                    + " ever written, stop all nodes and start them with empty data"
+                    + " directories."));
   }
 
   private List<Problem> notStartedProblems() {
     var missing = new TreeSet<>(knownPlacement.ownGroups());
     ownDataDir.map(OwnDataDir::runningGroups).ifPresent(missing::removeAll);
-    missing.removeIf(
-        group ->
-            machines.states().containsKey(group)
-                && knownPlacement.machines().find(group).isEmpty());
+    missing.removeIf(group ->
+        machines.states().containsKey(group) && knownPlacement.machines().find(group).isEmpty());
     return knownPlacement.ownDataDir().map(PlacementTable::peerOn).stream()
-        .flatMap(
-            self ->
-                missing.stream()
-                    .filter(
-                        group ->
-                            !knownPlacement.isMoving(group, self)
-                                && !knownPlacement.isInactive(group))
-                    .map(group -> Problem.notStarted(group + "/" + self + " has not started.")))
+        .flatMap(self ->
+            missing.stream()
+                .filter(group ->
+                    !knownPlacement.isMoving(group, self) && !knownPlacement.isInactive(group))
+                .map(group -> Problem.notStarted(group + "/" + self + " has not started.")))
         .toList();
   }
 

@@ -56,11 +56,8 @@ record LastWrites(
   CompletableFuture<Optional<Instant>> of(String group, PeerId peer) {
     var request = (group + "/" + peer).getBytes(UTF_8);
     return CompletableFuture.completedFuture(node.nodeOf(group, peer).orElse(node.address()))
-        .thenCompose(
-            at ->
-                at.equals(node.address())
-                    ? answer(request)
-                    : node.call(at, SERVICE, request, TIMEOUT))
+        .thenCompose(at ->
+            at.equals(node.address()) ? answer(request) : node.call(at, SERVICE, request, TIMEOUT))
         .thenApply(reply -> new String(reply.getValue(), UTF_8))
         .thenApply(time -> Optional.of(time).filter(text -> !text.isEmpty()).map(Instant::parse))
         .exceptionally(silent -> Optional.empty());

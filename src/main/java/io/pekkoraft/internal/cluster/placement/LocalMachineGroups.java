@@ -132,30 +132,23 @@ final class LocalMachineGroups implements MachineGroups {
             system,
             () -> placementGroup.change(table -> table.withMachine(name, MachineState.SERVING)))
         .thenRun(() -> states.put(name, MachineState.SERVING))
-        .thenCompose(
-            listed ->
-                PeerStorage.edit(
-                    system,
-                    name,
-                    peer,
-                    machine.settings(),
-                    journal ->
-                        journal.identity().isPresent()
-                            ? List.of()
-                            : NewGroup.continuing(
-                                system, name, NewGroup.randomId(), peer, journal)))
-        .thenRun(
-            () ->
-                replicas.start(
-                    DATA_DIR,
-                    name,
-                    () ->
-                        PeerFactory.createHost(
-                            name,
-                            peer,
-                            Configuration.NONE,
-                            machine.factory(),
-                            machine.settings())));
+        .thenCompose(listed ->
+            PeerStorage.edit(
+                system,
+                name,
+                peer,
+                machine.settings(),
+                journal ->
+                    journal.identity().isPresent()
+                        ? List.of()
+                        : NewGroup.continuing(system, name, NewGroup.randomId(), peer, journal)))
+        .thenRun(() ->
+            replicas.start(
+                DATA_DIR,
+                name,
+                () ->
+                    PeerFactory.createHost(
+                        name, peer, Configuration.NONE, machine.factory(), machine.settings())));
   }
 
   private static String failed(String name, Throwable failure) {
@@ -186,9 +179,8 @@ final class LocalMachineGroups implements MachineGroups {
   private CompletionStage<Boolean> erase(String name) {
     return replicas
         .stop(DATA_DIR, name)
-        .thenCompose(
-            stopped ->
-                PeerStorage.erase(system, name, LocalPlacement.PEER, PeerSettings.create(system)))
+        .thenCompose(stopped ->
+            PeerStorage.erase(system, name, LocalPlacement.PEER, PeerSettings.create(system)))
         .thenCompose(erased -> placementGroup.change(table -> table.withoutMachine(name)))
         .thenApply(table -> states.remove(name) != null);
   }
@@ -202,9 +194,8 @@ final class LocalMachineGroups implements MachineGroups {
   public List<Problem> problems() {
     return states.keySet().stream()
         .filter(name -> machines.find(name).isEmpty())
-        .map(
-            name ->
-                MachinePlanner.notInitialized(name, List.of("this node")).withGroups(List.of(name)))
+        .map(name ->
+            MachinePlanner.notInitialized(name, List.of("this node")).withGroups(List.of(name)))
         .toList();
   }
 }

@@ -103,14 +103,13 @@ public final class LocalPlacement implements Placement {
     stored
         .thenAcceptBothAsync(
             machines.loaded(), (table, loaded) -> follow(table), RaftDispatchers.blocking(system))
-        .whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                placed.complete(Done.done());
-              } else {
-                refused.complete(ExceptionCauses.unwrapped(failure));
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure == null) {
+            placed.complete(Done.done());
+          } else {
+            refused.complete(ExceptionCauses.unwrapped(failure));
+          }
+        });
   }
 
   @Override
@@ -161,14 +160,11 @@ public final class LocalPlacement implements Placement {
   private CompletionStage<PlacementTable> readOrStoreTable() {
     return placementGroup
         .read()
-        .thenCompose(
-            stored ->
-                stored
-                    .map(CompletableFuture::completedStage)
-                    .orElseGet(
-                        () ->
-                            placementGroup.store(
-                                firstTable(Math.max(groups.size(), setup.groups())))));
+        .thenCompose(stored ->
+            stored
+                .map(CompletableFuture::completedStage)
+                .orElseGet(() ->
+                    placementGroup.store(firstTable(Math.max(groups.size(), setup.groups())))));
   }
 
   private CompletionStage<PlacementTable> activate(PlacementTable table) {

@@ -90,24 +90,20 @@ record OutdatedReplicas(
     return CompletableFuture.completedStage(known.ownerOf(PlacementTable.peerOn(dataDir)))
         .thenApply(
             owner -> owner.orElseThrow(() -> new IllegalStateException("no connection")).address())
-        .thenCompose(
-            at ->
-                at.equals(node.address())
-                    ? answer(request)
-                    : node.call(at, SERVICE, request, TIMEOUT))
+        .thenCompose(at ->
+            at.equals(node.address()) ? answer(request) : node.call(at, SERVICE, request, TIMEOUT))
         .thenApply(reply -> parse(new String(reply.getValue(), UTF_8), group, dataDir))
-        .exceptionally(
-            failure -> {
-              throw new IllegalStateException(
-                  "Node "
-                      + table.dataDirs().get(dataDir).node()
-                      + " may still have a replica of "
-                      + group
-                      + " from before the last recovery, but does not answer ("
-                      + ExceptionCauses.reasonOf(failure)
-                      + "). Nothing was changed. Try again, or stop that node and name it as lost"
-                      + " in the arguments of `pekko-raft recover`.");
-            });
+        .exceptionally(failure -> {
+          throw new IllegalStateException(
+              "Node "
+                  + table.dataDirs().get(dataDir).node()
+                  + " may still have a replica of "
+                  + group
+                  + " from before the last recovery, but does not answer ("
+                  + ExceptionCauses.reasonOf(failure)
+                  + "). Nothing was changed. Try again, or stop that node and name it as lost"
+                  + " in the arguments of `pekko-raft recover`.");
+        });
   }
 
   private static Optional<RaftStatus> parse(String reply, String group, int dataDir) {

@@ -114,13 +114,12 @@ public final class PlacementOperations {
             : CompletableFuture.completedStage(Optional.<RaftStatus>empty());
     return target
         .toCompletableFuture()
-        .thenApply(
-            peer ->
-                new PlacementStatus.Move(
-                    move.group(),
-                    nodeNameOf(table, move.from()),
-                    nodeNameOf(table, move.to()),
-                    peer.map(PlacementOperations::catchUpProgress).orElse(0.0)));
+        .thenApply(peer ->
+            new PlacementStatus.Move(
+                move.group(),
+                nodeNameOf(table, move.from()),
+                nodeNameOf(table, move.to()),
+                peer.map(PlacementOperations::catchUpProgress).orElse(0.0)));
   }
 
   /**
@@ -179,11 +178,10 @@ public final class PlacementOperations {
       PlacementTable table, PlacementRules.Observation observation) {
     var present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
     return table.groups().keySet().stream()
-        .filter(
-            group ->
-                !observation.leaders().containsKey(group)
-                    && !table.isForming(group)
-                    && !table.hasQuorumOn(group, present))
+        .filter(group ->
+            !observation.leaders().containsKey(group)
+                && !table.isForming(group)
+                && !table.hasQuorumOn(group, present))
         .toList();
   }
 
@@ -231,19 +229,17 @@ public final class PlacementOperations {
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
     return placementGroup
-        .change(
-            table -> {
-              var next = table;
-              for (var number : dataDirsOf(table, node)) {
-                next =
-                    next.withDataDir(
-                        number,
-                        dataDir ->
-                            dataDir.withState(
-                                isDraining ? DataDirState.DRAINING : DataDirState.UP));
-              }
-              return next;
-            })
+        .change(table -> {
+          var next = table;
+          for (var number : dataDirsOf(table, node)) {
+            next =
+                next.withDataDir(
+                    number,
+                    dataDir ->
+                        dataDir.withState(isDraining ? DataDirState.DRAINING : DataDirState.UP));
+          }
+          return next;
+        })
         .thenCompose(this::applyLocally);
   }
 
@@ -285,9 +281,8 @@ public final class PlacementOperations {
   private static List<Integer> dataDirsOf(PlacementTable table, String node) {
     var dataDirs =
         table.dataDirs().entrySet().stream()
-            .filter(
-                dataDir ->
-                    dataDir.getValue().node().equals(node) && !dataDir.getValue().state().isLost())
+            .filter(dataDir ->
+                dataDir.getValue().node().equals(node) && !dataDir.getValue().state().isLost())
             .map(Map.Entry::getKey)
             .toList();
     if (dataDirs.isEmpty()) {
@@ -323,12 +318,11 @@ public final class PlacementOperations {
    */
   public CompletionStage<Done> setReplicas(int replicas) {
     return placementGroup
-        .change(
-            table ->
-                PlacementRules.withReplicas(
-                    table,
-                    replicas,
-                    PlacementRules.dataDirNumbers(table, knownPlacement.observation().dataDirs())))
+        .change(table ->
+            PlacementRules.withReplicas(
+                table,
+                replicas,
+                PlacementRules.dataDirNumbers(table, knownPlacement.observation().dataDirs())))
         .thenCompose(this::applyLocally);
   }
 
@@ -339,11 +333,10 @@ public final class PlacementOperations {
   CompletionStage<Boolean> deleteMachineGroup(String name) {
     var hasExisted = new AtomicBoolean();
     return placementGroup
-        .change(
-            table -> {
-              hasExisted.compareAndSet(false, table.isMachineGroup(name));
-              return table.withoutMachine(name);
-            })
+        .change(table -> {
+          hasExisted.compareAndSet(false, table.isMachineGroup(name));
+          return table.withoutMachine(name);
+        })
         .thenCompose(this::applyLocally)
         .thenApply(done -> hasExisted.get());
   }
@@ -362,12 +355,11 @@ public final class PlacementOperations {
         knownPlacement
             .directory()
             .filter(known -> known.self().open())
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "This node does not know which format versions the nodes support, because"
-                            + " it has no data directory or has not opened it. Send the request to"
-                            + " a running node that has a data directory."));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "This node does not know which format versions the nodes support, because"
+                        + " it has no data directory or has not opened it. Send the request to"
+                        + " a running node that has a data directory."));
     return UpgradeStatus.of(table, directory);
   }
 }

@@ -74,16 +74,14 @@ public final class RecoveryOperations {
 
   public CompletionStage<Done> declareLost(String node) {
     return placementGroup
-        .change(
-            table -> {
-              var next = table;
-              for (var number : absentDataDirsOf(table, node)) {
-                next =
-                    next.withDataDir(
-                        number, dataDir -> dataDir.withState(dataDir.state().whenLost()));
-              }
-              return next;
-            })
+        .change(table -> {
+          var next = table;
+          for (var number : absentDataDirsOf(table, node)) {
+            next =
+                next.withDataDir(number, dataDir -> dataDir.withState(dataDir.state().whenLost()));
+          }
+          return next;
+        })
         .thenCompose(applyLocally);
   }
 
@@ -98,13 +96,9 @@ public final class RecoveryOperations {
       absent.remove(present);
       known
           .ownerOf(PlacementTable.peerOn(present))
-          .ifPresent(
-              report ->
-                  absent.removeIf(
-                      dataDir ->
-                          report
-                              .presentDataDirs()
-                              .containsKey(table.dataDirs().get(dataDir).id())));
+          .ifPresent(report ->
+              absent.removeIf(dataDir ->
+                  report.presentDataDirs().containsKey(table.dataDirs().get(dataDir).id())));
     }
     return absent;
   }
@@ -149,20 +143,18 @@ public final class RecoveryOperations {
 
   public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
     return examine(lostNodes)
-        .thenCompose(
-            recovery -> {
-              var plan = planOf(recovery, group -> Optional.empty());
-              if (!plan.id().equals(planId)) {
-                throw QuorumRecovery.outdatedPlan();
-              }
-              if (plan.groups().isEmpty()) {
-                return CompletableFuture.completedStage(Done.done());
-              }
-              return plan.groups().stream()
-                      .anyMatch(group -> group.name().equals(PlacementTable.GROUP))
-                  ? replaceTable(recovery)
-                  : placementGroup.change(recovery::applyTo).thenCompose(applyLocally);
-            });
+        .thenCompose(recovery -> {
+          var plan = planOf(recovery, group -> Optional.empty());
+          if (!plan.id().equals(planId)) {
+            throw QuorumRecovery.outdatedPlan();
+          }
+          if (plan.groups().isEmpty()) {
+            return CompletableFuture.completedStage(Done.done());
+          }
+          return plan.groups().stream().anyMatch(group -> group.name().equals(PlacementTable.GROUP))
+              ? replaceTable(recovery)
+              : placementGroup.change(recovery::applyTo).thenCompose(applyLocally);
+        });
   }
 
   /**
@@ -194,34 +186,32 @@ public final class RecoveryOperations {
             .withVersion(recovery.table().version() + SKIPPED_VERSIONS);
     return applyLocally
         .apply(next)
-        .thenApply(
-            done -> {
-              if (known.table().orElseThrow().version() < next.version()) {
-                throw new IllegalStateException(
-                    "This node has not saved the recovered placement yet. Check its log and its"
-                        + " disk, then run `pekko-raft recover` again to get a new recovery plan.");
-              }
-              return done;
-            });
+        .thenApply(done -> {
+          if (known.table().orElseThrow().version() < next.version()) {
+            throw new IllegalStateException(
+                "This node has not saved the recovered placement yet. Check its log and its"
+                    + " disk, then run `pekko-raft recover` again to get a new recovery plan.");
+          }
+          return done;
+        });
   }
 
   private CompletionStage<QuorumRecovery> examine(Set<String> lostNodes) {
     return CompletableFuture.completedStage(known.table())
-        .thenCompose(
-            found -> {
-              var table =
-                  found.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
-              var lost = lostDataDirs(table, lostNodes);
-              var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
-              var asked = new ArrayList<CompletionStage<Void>>();
-              for (var group : table.groups().keySet()) {
-                asked.add(
-                    groups.of(group).admin().status().thenAccept(all -> statuses.put(group, all)));
-              }
-              return CompletionStages.all(asked)
-                  .thenCompose(all -> findOutdatedReplicas(table, lost))
-                  .thenApply(outdated -> new QuorumRecovery(table, lost, statuses, outdated));
-            });
+        .thenCompose(found -> {
+          var table =
+              found.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
+          var lost = lostDataDirs(table, lostNodes);
+          var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
+          var asked = new ArrayList<CompletionStage<Void>>();
+          for (var group : table.groups().keySet()) {
+            asked.add(
+                groups.of(group).admin().status().thenAccept(all -> statuses.put(group, all)));
+          }
+          return CompletionStages.all(asked)
+              .thenCompose(all -> findOutdatedReplicas(table, lost))
+              .thenApply(outdated -> new QuorumRecovery(table, lost, statuses, outdated));
+        });
   }
 
   /**
@@ -288,18 +278,15 @@ public final class RecoveryOperations {
     var table = recovery.table();
     var groups =
         recovery.choices().stream()
-            .<RecoveryPlan.Group>map(
-                choice ->
-                    new RecoveryPlan.Group(
-                        choice.group(),
-                        table.dataDirs().get(choice.founder()).node(),
-                        choice
-                            .survivor()
-                            .map(
-                                replica ->
-                                    new LogPosition(replica.lastTerm(), replica.lastIndex())),
-                        lastWrite.apply(choice.group()),
-                        choice.survivor().flatMap(RaftStatus::dataLoss).isPresent()))
+            .<RecoveryPlan.Group>map(choice ->
+                new RecoveryPlan.Group(
+                    choice.group(),
+                    table.dataDirs().get(choice.founder()).node(),
+                    choice
+                        .survivor()
+                        .map(replica -> new LogPosition(replica.lastTerm(), replica.lastIndex())),
+                    lastWrite.apply(choice.group()),
+                    choice.survivor().flatMap(RaftStatus::dataLoss).isPresent()))
             .toList();
     var content =
         table.id()

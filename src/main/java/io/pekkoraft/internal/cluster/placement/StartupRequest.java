@@ -59,16 +59,15 @@ public final class StartupRequest {
                 RaftDispatchers.clients(system));
     giveUpIfStill.accept(requests.size());
     for (var request : requests) {
-      request.whenComplete(
-          (reply, failure) -> {
-            if (failure != null) {
-              result.completeExceptionally(failure);
-            } else if (unanswered.decrementAndGet() == 0) {
-              result.complete(0);
-            } else {
-              giveUpIfStill.accept(unanswered.get());
-            }
-          });
+      request.whenComplete((reply, failure) -> {
+        if (failure != null) {
+          result.completeExceptionally(failure);
+        } else if (unanswered.decrementAndGet() == 0) {
+          result.complete(0);
+        } else {
+          giveUpIfStill.accept(unanswered.get());
+        }
+      });
     }
     return result.whenComplete(
         (count, failure) -> requests.forEach(request -> request.cancel(false)));
@@ -81,17 +80,16 @@ public final class StartupRequest {
     }
     request
         .get()
-        .whenComplete(
-            (reply, failure) -> {
-              if (ExceptionCauses.unwrapped(failure) instanceof RaftException) {
-                SchedulerTimers.once(
-                    system.scheduler(),
-                    RETRY_INTERVAL,
-                    () -> attempt(system, request, result),
-                    RaftDispatchers.clients(system));
-              } else {
-                LocalAsk.completing(result).accept(reply, failure);
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          if (ExceptionCauses.unwrapped(failure) instanceof RaftException) {
+            SchedulerTimers.once(
+                system.scheduler(),
+                RETRY_INTERVAL,
+                () -> attempt(system, request, result),
+                RaftDispatchers.clients(system));
+          } else {
+            LocalAsk.completing(result).accept(reply, failure);
+          }
+        });
   }
 }

@@ -69,20 +69,18 @@ public final class CatchUpWait {
   private void poll(Optional<LogIndex> knownTarget) {
     statuses
         .get()
-        .thenAccept(
-            all -> {
-              var target = knownTarget.or(() -> leaderCommitIndex(all.values()));
-              if (target.isPresent() && hasReached(target.get(), all.get(peer))) {
-                caughtUp.complete(Done.done());
-              } else {
-                pollAgainOrTimeOut(target);
-              }
-            })
-        .exceptionally(
-            failure -> {
-              caughtUp.completeExceptionally(failure);
-              return null;
-            });
+        .thenAccept(all -> {
+          var target = knownTarget.or(() -> leaderCommitIndex(all.values()));
+          if (target.isPresent() && hasReached(target.get(), all.get(peer))) {
+            caughtUp.complete(Done.done());
+          } else {
+            pollAgainOrTimeOut(target);
+          }
+        })
+        .exceptionally(failure -> {
+          caughtUp.completeExceptionally(failure);
+          return null;
+        });
   }
 
   private static Optional<LogIndex> leaderCommitIndex(Collection<RaftStatus> peers) {

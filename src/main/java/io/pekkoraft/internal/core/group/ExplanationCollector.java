@@ -66,10 +66,9 @@ public final class ExplanationCollector {
       ActorSystem<?> system, PeerKey peer, Duration timeout) {
     return PeerRegistry.get(system)
         .find(peer.group(), peer.peer())
-        .map(
-            ref ->
-                LocalAsk.<RaftMessage, Explanation>ask(
-                    system, ref, Explain::new, timeout, RaftDispatchers.timers(system)));
+        .map(ref ->
+            LocalAsk.<RaftMessage, Explanation>ask(
+                system, ref, Explain::new, timeout, RaftDispatchers.timers(system)));
   }
 
   /** Returns the explanations of the given peers of a group. The peers may run on any node. */
@@ -78,13 +77,12 @@ public final class ExplanationCollector {
     var registry = PeerRegistry.get(system);
     return CompletionStages.all(
         peers.stream()
-            .map(
-                peer ->
-                    complete(
-                        system,
-                        new PeerKey(group, peer),
-                        registry.ask(group, peer, Explain::new, timeout),
-                        timeout))
+            .map(peer ->
+                complete(
+                    system,
+                    new PeerKey(group, peer),
+                    registry.ask(group, peer, Explain::new, timeout),
+                    timeout))
             .toList());
   }
 
@@ -105,17 +103,16 @@ public final class ExplanationCollector {
     return request
         .map(reply -> reply.handle((explanation, noReply) -> Optional.ofNullable(explanation)))
         .orElse(CompletableFuture.completedFuture(Optional.empty()))
-        .thenApply(
-            reply -> {
-              var problems = new ArrayList<Problem>();
-              failureOf(system, peer).ifPresent(problems::add);
-              reply.map(Explanation::problems).ifPresent(problems::addAll);
-              if (reply.isEmpty() && problems.isEmpty()) {
-                problems.add(noAnswer);
-              }
-              return new Explanation(
-                  peer.group(), peer.peer(), reply.flatMap(Explanation::status), problems);
-            });
+        .thenApply(reply -> {
+          var problems = new ArrayList<Problem>();
+          failureOf(system, peer).ifPresent(problems::add);
+          reply.map(Explanation::problems).ifPresent(problems::addAll);
+          if (reply.isEmpty() && problems.isEmpty()) {
+            problems.add(noAnswer);
+          }
+          return new Explanation(
+              peer.group(), peer.peer(), reply.flatMap(Explanation::status), problems);
+        });
   }
 
   private static Optional<Problem> failureOf(ActorSystem<?> system, PeerKey peer) {

@@ -104,12 +104,10 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       Configuration founders,
       Supplier<? extends StateMachine<?>> machineFactory,
       PeerSettings settings) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    new GroupGuardian(
-                        context, timers, group, localPeers, founders, machineFactory, settings)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers ->
+            new GroupGuardian(
+                context, timers, group, localPeers, founders, machineFactory, settings)));
   }
 
   @Override

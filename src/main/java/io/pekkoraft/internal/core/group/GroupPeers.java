@@ -108,21 +108,19 @@ public record GroupPeers(
     }
     return PeerRegistry.get(system)
         .remoteNodeOf(group, peer)
-        .map(
-            node ->
-                "The node of "
-                    + peer
-                    + ", "
-                    + node
-                    + ", does not answer this node. Check that it is running and can be reached. If"
-                    + " that node does not know this node's address, that node needs"
-                    + " pekko-raft.node.accept-newcomers = on.")
-        .or(
-            () ->
-                Optional.of(
-                    peer
-                        + " does not run in this actor system, and no other node is known to run"
-                        + " that peer."));
+        .map(node ->
+            "The node of "
+                + peer
+                + ", "
+                + node
+                + ", does not answer this node. Check that it is running and can be reached. If"
+                + " that node does not know this node's address, that node needs"
+                + " pekko-raft.node.accept-newcomers = on.")
+        .or(() ->
+            Optional.of(
+                peer
+                    + " does not run in this actor system, and no other node is known to run"
+                    + " that peer."));
   }
 
   @Override

@@ -64,11 +64,10 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
 
   @Override
   public void write(State state, OutputStream out) throws IOException {
-    call(
-        () -> {
-          format.write(state, out);
-          return null;
-        });
+    call(() -> {
+      format.write(state, out);
+      return null;
+    });
   }
 
   @Override
@@ -78,11 +77,10 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
 
   @Override
   public void verify(State written, InputStream in) throws IOException {
-    call(
-        () -> {
-          format.verify(written, in);
-          return null;
-        });
+    call(() -> {
+      format.verify(written, in);
+      return null;
+    });
   }
 
   @Override
@@ -97,10 +95,9 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
 
   @Override
   public void release(State frozen) {
-    ApplicationCode.call(
-        () -> {
-          format.release(frozen);
-          return null;
-        });
+    ApplicationCode.call(() -> {
+      format.release(frozen);
+      return null;
+    });
   }
 }

@@ -50,34 +50,32 @@ public final class JournalEditor {
     var before = new CompletableFuture<Recovered>();
     var ended = new CompletableFuture<Void>();
     Behavior<SelfMessage> editor =
-        Behaviors.setup(
-            context -> {
-              var journal = persistence.spawn(context, context.getSelf(), "pekko-raft.dispatcher");
-              return Behaviors.receive(SelfMessage.class)
-                  .onMessage(
-                      Recovered.class,
-                      recovered -> {
-                        before.complete(recovered);
-                        var events = new ArrayList<PeerEvent>();
-                        try {
-                          events.addAll(edit.apply(recovered));
-                        } catch (RuntimeException e) {
-                          return Behaviors.stopped(() -> ended.completeExceptionally(e));
-                        }
-                        if (events.isEmpty()) {
-                          return Behaviors.stopped(() -> ended.complete(null));
-                        }
-                        events.add(new PeerEvent.Completeness(true, recovered.journalLoss()));
-                        journal.tell(new PeerPersistence.Write(1, events));
-                        return Behaviors.same();
-                      })
-                  .onMessage(Stored.class, stored -> Behaviors.stopped(() -> ended.complete(null)))
-                  .onMessage(
-                      PersistenceFailed.class,
-                      failure ->
-                          Behaviors.stopped(() -> ended.completeExceptionally(failure.cause())))
-                  .build();
-            });
+        Behaviors.setup(context -> {
+          var journal = persistence.spawn(context, context.getSelf(), "pekko-raft.dispatcher");
+          return Behaviors.receive(SelfMessage.class)
+              .onMessage(
+                  Recovered.class,
+                  recovered -> {
+                    before.complete(recovered);
+                    var events = new ArrayList<PeerEvent>();
+                    try {
+                      events.addAll(edit.apply(recovered));
+                    } catch (RuntimeException e) {
+                      return Behaviors.stopped(() -> ended.completeExceptionally(e));
+                    }
+                    if (events.isEmpty()) {
+                      return Behaviors.stopped(() -> ended.complete(null));
+                    }
+                    events.add(new PeerEvent.Completeness(true, recovered.journalLoss()));
+                    journal.tell(new PeerPersistence.Write(1, events));
+                    return Behaviors.same();
+                  })
+              .onMessage(Stored.class, stored -> Behaviors.stopped(() -> ended.complete(null)))
+              .onMessage(
+                  PersistenceFailed.class,
+                  failure -> Behaviors.stopped(() -> ended.completeExceptionally(failure.cause())))
+              .build();
+        });
     system.systemActorOf(
         editor, "raft-editor-" + COUNT.incrementAndGet(), RaftDispatchers.BLOCKING);
     return ended.thenCompose(done -> before);

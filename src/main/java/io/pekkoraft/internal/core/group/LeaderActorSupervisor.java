@@ -139,9 +139,8 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   }
 
   public static Behavior<Message> create(Spec spec) {
-    return Behaviors.<Object>setup(
-            context ->
-                Behaviors.withTimers(timers -> new LeaderActorSupervisor(context, timers, spec)))
+    return Behaviors.<Object>setup(context ->
+            Behaviors.withTimers(timers -> new LeaderActorSupervisor(context, timers, spec)))
         .narrow();
   }
 

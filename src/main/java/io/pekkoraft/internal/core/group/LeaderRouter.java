@@ -165,11 +165,10 @@ public final class LeaderRouter {
   }
 
   private void tick() {
-    update(
-        () -> {
-          isTickScheduled = false;
-          retrier.tick();
-        });
+    update(() -> {
+      isTickScheduled = false;
+      retrier.tick();
+    });
   }
 
   /** Sends a request to the leader, and retries it as far as the {@code retry} policy allows. */
@@ -411,17 +410,16 @@ public final class LeaderRouter {
       if (!peers.isReachable(to)) {
         return false;
       }
-      toSend.add(
-          () -> {
-            if (!trySend(
-                to,
-                request,
-                registry.deadlineAfter(timeout),
-                clientDispatcher(),
-                (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
-              onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
-            }
-          });
+      toSend.add(() -> {
+        if (!trySend(
+            to,
+            request,
+            registry.deadlineAfter(timeout),
+            clientDispatcher(),
+            (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
+          onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
+        }
+      });
       return true;
     }
   }

@@ -75,20 +75,16 @@ public final class LocalSnapshots {
     var local = peers.all().stream().filter(peers::isLocal).toList();
     return peers
         .statuses(local, ConfirmedLeader.STATUS_TIMEOUT)
-        .thenApply(
-            statuses ->
-                statuses.stream()
-                    .filter(each -> each.lastApplied().isAtLeast(barrier))
-                    .findFirst()
-                    .orElseThrow(() -> behind(group, barrier)))
-        .thenCompose(
-            status ->
-                peers
-                    .<LogPosition>ask(
-                        status.id(), ClientMessage.TakeSnapshot::new, SNAPSHOT_TIMEOUT)
-                    .thenApplyAsync(
-                        taken -> open(group, status, barrier, local),
-                        RaftDispatchers.clients(system)));
+        .thenApply(statuses ->
+            statuses.stream()
+                .filter(each -> each.lastApplied().isAtLeast(barrier))
+                .findFirst()
+                .orElseThrow(() -> behind(group, barrier)))
+        .thenCompose(status ->
+            peers
+                .<LogPosition>ask(status.id(), ClientMessage.TakeSnapshot::new, SNAPSHOT_TIMEOUT)
+                .thenApplyAsync(
+                    taken -> open(group, status, barrier, local), RaftDispatchers.clients(system)));
   }
 
   /**
@@ -101,16 +97,15 @@ public final class LocalSnapshots {
         snapshots
             .newest()
             .filter(newest -> newest.position().index().isAtLeast(barrier))
-            .orElseThrow(
-                () ->
-                    new SnapshotException(
-                        "Peer "
-                            + peer.id()
-                            + " of group "
-                            + group
-                            + " has restarted, and has no snapshot up to index "
-                            + barrier
-                            + "."));
+            .orElseThrow(() ->
+                new SnapshotException(
+                    "Peer "
+                        + peer.id()
+                        + " of group "
+                        + group
+                        + " has restarted, and has no snapshot up to index "
+                        + barrier
+                        + "."));
     var voters = peer.configuration().configuration().voters();
     return new Taken(meta, snapshots.read(meta.id()), voters, localPeers.containsAll(voters));
   }

@@ -80,14 +80,13 @@ public final class MessageListeners implements Extension {
    * peer sends, and so that such a message is dropped if its sender or its receiver is isolated.
    */
   PeerNetwork observeNetwork(String group, PeerId self, PeerNetwork network) {
-    return network.filtered(
-        (to, message) -> {
-          for (var listener : listeners) {
-            listener.sent(group, self, to, message);
-          }
-          return listeners.isEmpty()
-              || !(isIsolated(new PeerKey(group, self)) || isIsolated(new PeerKey(group, to)));
-        });
+    return network.filtered((to, message) -> {
+      for (var listener : listeners) {
+        listener.sent(group, self, to, message);
+      }
+      return listeners.isEmpty()
+          || !(isIsolated(new PeerKey(group, self)) || isIsolated(new PeerKey(group, to)));
+    });
   }
 
   /**

@@ -204,17 +204,9 @@ public final class PeerFactory {
       PeerSettings settings,
       PeerEnvironment environment,
       LongSupplier journalLoss) {
-    return Behaviors.setup(
-        context ->
-            createPeer(
-                context.getSystem(),
-                group,
-                id,
-                founders,
-                machine,
-                settings,
-                environment,
-                journalLoss));
+    return Behaviors.setup(context ->
+        createPeer(
+            context.getSystem(), group, id, founders, machine, settings, environment, journalLoss));
   }
 
   private static Behavior<RaftMessage> createPeer(
@@ -299,14 +291,13 @@ public final class PeerFactory {
       Configuration founders,
       Supplier<? extends StateMachine<?>> machine,
       PeerSettings settings) {
-    return Behaviors.setup(
-        context -> {
-          context.spawn(
-              GroupGuardian.create(group, PeerId.sorted(Set.of(self)), founders, machine, settings),
-              "guardian",
-              RaftDispatchers.PEERS);
-          return Behaviors.empty();
-        });
+    return Behaviors.setup(context -> {
+      context.spawn(
+          GroupGuardian.create(group, PeerId.sorted(Set.of(self)), founders, machine, settings),
+          "guardian",
+          RaftDispatchers.PEERS);
+      return Behaviors.empty();
+    });
   }
 
   /**

@@ -258,11 +258,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
    */
   Optional<Address> remoteNodeOf(String group, PeerId peer) {
     return node()
-        .flatMap(
-            localNode ->
-                localNode
-                    .nodeOf(group, peer)
-                    .filter(address -> !address.equals(localNode.address())));
+        .flatMap(localNode ->
+            localNode.nodeOf(group, peer).filter(address -> !address.equals(localNode.address())));
   }
 
   /**
@@ -329,13 +326,12 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
     var timeout = deadline.timeout();
     var address = reachableNodeOf(group, peer);
-    address.ifPresent(
-        remote ->
-            PeerRegistry.<R>castReply(
-                    node()
-                        .orElseThrow()
-                        .ask(remote, group, peer, message.apply(system.ignoreRef()), timeout))
-                .whenComplete(ask.expect(timeout, executor, callback)));
+    address.ifPresent(remote ->
+        PeerRegistry.<R>castReply(
+                node()
+                    .orElseThrow()
+                    .ask(remote, group, peer, message.apply(system.ignoreRef()), timeout))
+            .whenComplete(ask.expect(timeout, executor, callback)));
     return address.isPresent();
   }
 
@@ -414,10 +410,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
       Function<ActorRef<Object>, ClientMessage> message,
       Duration timeout) {
     return find(group, to)
-        .map(
-            peer ->
-                LocalAsk.<RaftMessage, Object>ask(
-                    system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
+        .map(peer ->
+            LocalAsk.<RaftMessage, Object>ask(
+                system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
   }
 
   /**
@@ -455,10 +450,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return whenAllEnded(
         stopping.stream()
             .flatMap(peer -> find(group, peer).stream())
-            .map(
-                peer ->
-                    LocalAsk.<RaftMessage, Done>ask(
-                        system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
+            .map(peer ->
+                LocalAsk.<RaftMessage, Done>ask(
+                    system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
   }
 
   private static CompletionStage<Done> whenAllEnded(

@@ -262,10 +262,9 @@ public final class PeerStorage {
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(
             new JournalEraser(persistenceOf(group, peer, settings))
-                .props(
-                    failure ->
-                        failure.ifPresentOrElse(
-                            erased::completeExceptionally, () -> erased.complete(Done.done()))),
+                .props(failure ->
+                    failure.ifPresentOrElse(
+                        erased::completeExceptionally, () -> erased.complete(Done.done()))),
             "raft-eraser-" + ERASER_COUNT.incrementAndGet());
     return erased.thenApplyAsync(
         done -> {

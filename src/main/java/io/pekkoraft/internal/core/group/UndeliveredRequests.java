@@ -28,22 +28,20 @@ final class UndeliveredRequests {
   }
 
   private static Behavior<DeadLetter> create() {
-    return Behaviors.setup(
-        context -> {
-          context
-              .getSystem()
-              .eventStream()
-              .tell(new EventStream.Subscribe<>(DeadLetter.class, context.getSelf()));
-          return Behaviors.receiveMessage(
-              undelivered -> {
-                if (undelivered.message() instanceof Request<?> request) {
-                  refuse(request);
-                } else if (undelivered.message() instanceof ReadBatch batch) {
-                  batch.reads().take().forEach(UndeliveredRequests::refuse);
-                }
-                return Behaviors.same();
-              });
-        });
+    return Behaviors.setup(context -> {
+      context
+          .getSystem()
+          .eventStream()
+          .tell(new EventStream.Subscribe<>(DeadLetter.class, context.getSelf()));
+      return Behaviors.receiveMessage(undelivered -> {
+        if (undelivered.message() instanceof Request<?> request) {
+          refuse(request);
+        } else if (undelivered.message() instanceof ReadBatch batch) {
+          batch.reads().take().forEach(UndeliveredRequests::refuse);
+        }
+        return Behaviors.same();
+      });
+    });
   }
 
   private static void refuse(Request<?> request) {

@@ -37,10 +37,9 @@ public abstract class AdminDirectives extends AllDirectives {
   }
 
   final Route adminPost(AuditLog log, Supplier<Route> inner) {
-    return post(
-        () ->
-            extractRequest(
-                request -> log.around(request, () -> unless(AdminGuard.refusal(request), inner))));
+    return post(() ->
+        extractRequest(
+            request -> log.around(request, () -> unless(AdminGuard.refusal(request), inner))));
   }
 
   /**
@@ -59,10 +58,8 @@ public abstract class AdminDirectives extends AllDirectives {
    * export.
    */
   final Route auditedRead(Supplier<Route> inner) {
-    return post(
-        () ->
-            extractRequest(
-                request -> AuditLog.WITHOUT_BODY.around(request, () -> adminRead(inner))));
+    return post(() ->
+        extractRequest(request -> AuditLog.WITHOUT_BODY.around(request, () -> adminRead(inner))));
   }
 
   /** Responds with status 204 when an action has completed. */
@@ -78,12 +75,11 @@ public abstract class AdminDirectives extends AllDirectives {
    */
   static <T> CompletionStage<T> failingWith(
       StatusCode status, Class<? extends Exception> type, CompletionStage<T> result) {
-    return result.exceptionallyCompose(
-        failure -> {
-          var cause = ExceptionCauses.unwrapped(failure);
-          return CompletableFuture.failedStage(
-              type.isInstance(cause) ? new ProblemException(status, cause.getMessage()) : cause);
-        });
+    return result.exceptionallyCompose(failure -> {
+      var cause = ExceptionCauses.unwrapped(failure);
+      return CompletableFuture.failedStage(
+          type.isInstance(cause) ? new ProblemException(status, cause.getMessage()) : cause);
+    });
   }
 
   /** Responds with the result as JSON when the stage completes. */

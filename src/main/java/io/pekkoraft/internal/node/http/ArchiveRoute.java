@@ -87,11 +87,10 @@ final class ArchiveRoute extends AdminDirectives {
                 path(
                     "ranges",
                     () ->
-                        adminRead(
-                            () ->
-                                answer(
-                                    withConflicts(
-                                        archive().ranges().thenApply(ArchiveApi.Ranges::new))))),
+                        adminRead(() ->
+                            answer(
+                                withConflicts(
+                                    archive().ranges().thenApply(ArchiveApi.Ranges::new))))),
                 path("address", () -> adminRead(() -> complete(RaftJson.ok(archive().address())))),
                 path(
                     "damage",
@@ -114,9 +113,8 @@ final class ArchiveRoute extends AdminDirectives {
   private ArchiveNode archive() {
     return Node.find(system)
         .flatMap(Node::archive)
-        .orElseThrow(
-            () ->
-                new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff(system).getMessage()));
+        .orElseThrow(() ->
+            new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff(system).getMessage()));
   }
 
   private CompletionStage<Closing> close() {

@@ -96,19 +96,18 @@ final class EntitiesRoute extends AdminDirectives {
     require(from >= 0, "\"from\" must not be negative.");
     return entities
         .events(id, from, pageSize(request.limit()))
-        .thenCompose(
-            events -> {
-              var items = StoredItems.of(events, entities);
-              // Read one more event to find out whether another page follows. A page is also
-              // limited in bytes, so a page with few events is not necessarily the last.
-              var later =
-                  events.isEmpty()
-                      ? CompletableFuture.completedStage(events)
-                      : entities.events(id, events.get(events.size() - 1).sequenceNr() + 1, 1);
-              return later
-                  .thenApply(found -> found.stream().map(StoredEvent::sequenceNr).findFirst())
-                  .thenApply(next -> new ItemsPage(entities.groupOf(id), items, next));
-            });
+        .thenCompose(events -> {
+          var items = StoredItems.of(events, entities);
+          // Read one more event to find out whether another page follows. A page is also
+          // limited in bytes, so a page with few events is not necessarily the last.
+          var later =
+              events.isEmpty()
+                  ? CompletableFuture.completedStage(events)
+                  : entities.events(id, events.get(events.size() - 1).sequenceNr() + 1, 1);
+          return later
+              .thenApply(found -> found.stream().map(StoredEvent::sequenceNr).findFirst())
+              .thenApply(next -> new ItemsPage(entities.groupOf(id), items, next));
+        });
   }
 
   private CompletionStage<ItemsPage> snapshots(ReadRequest request) {
@@ -116,12 +115,11 @@ final class EntitiesRoute extends AdminDirectives {
     var id = request.id();
     return entities
         .snapshot(id, request.from().orElse(Long.MAX_VALUE))
-        .thenApply(
-            found ->
-                new ItemsPage(
-                    entities.groupOf(id),
-                    found.stream().map(it -> StoredItems.of(id, it, entities)).toList(),
-                    found.map(it -> it.sequenceNr() - 1)));
+        .thenApply(found ->
+            new ItemsPage(
+                entities.groupOf(id),
+                found.stream().map(it -> StoredItems.of(id, it, entities)).toList(),
+                found.map(it -> it.sequenceNr() - 1)));
   }
 
   private CompletionStage<ItemsPage> state(ReadRequest request) {
@@ -138,11 +136,10 @@ final class EntitiesRoute extends AdminDirectives {
     long after = valid(() -> Long.valueOf(request.after().orElse("0")));
     return entities
         .findEvents(valid(() -> filterOf(request)), after, pageSize(request.limit()))
-        .thenApply(
-            page ->
-                new FoundPage(
-                    StoredItems.of(page.events(), entities),
-                    page.next().stream().mapToObj(Long::toString).findAny()));
+        .thenApply(page ->
+            new FoundPage(
+                StoredItems.of(page.events(), entities),
+                page.next().stream().mapToObj(Long::toString).findAny()));
   }
 
   private static EventFilter filterOf(FindRequest request) {

@@ -43,17 +43,13 @@ final class MonitoringRoute extends AllDirectives {
     return path(
         PathMatchers.segment("health").slash(check),
         () ->
-            get(
-                () ->
-                    extractRequest(
-                        request ->
-                            completeWithFuture(
-                                runCheck
-                                    .get()
-                                    .thenApply(
-                                        report ->
-                                            response(
-                                                check, report, StatusRedaction.of(request)))))));
+            get(() ->
+                extractRequest(request ->
+                    completeWithFuture(
+                        runCheck
+                            .get()
+                            .thenApply(
+                                report -> response(check, report, StatusRedaction.of(request)))))));
   }
 
   private static HttpResponse response(
@@ -68,21 +64,19 @@ final class MonitoringRoute extends AllDirectives {
 
   private HttpResponse metrics() {
     return PrometheusExposition.of(system)
-        .map(
-            text ->
-                HttpResponse.create()
-                    .withEntity(
-                        HttpEntities.create(
-                            ContentTypes.parse(PrometheusExposition.CONTENT_TYPE),
-                            text.getBytes(UTF_8))))
-        .orElseGet(
-            () ->
-                HttpProblem.of(
-                        StatusCodes.NOT_FOUND,
-                        "Metrics for Prometheus are disabled. Add"
-                            + " io.micrometer:micrometer-registry-prometheus. If it is already on"
-                            + " the class path, set pekko-raft.monitoring.metrics = micrometer and"
-                            + " pekko-raft.metrics.registry = prometheus.")
-                    .response());
+        .map(text ->
+            HttpResponse.create()
+                .withEntity(
+                    HttpEntities.create(
+                        ContentTypes.parse(PrometheusExposition.CONTENT_TYPE),
+                        text.getBytes(UTF_8))))
+        .orElseGet(() ->
+            HttpProblem.of(
+                    StatusCodes.NOT_FOUND,
+                    "Metrics for Prometheus are disabled. Add"
+                        + " io.micrometer:micrometer-registry-prometheus. If it is already on"
+                        + " the class path, set pekko-raft.monitoring.metrics = micrometer and"
+                        + " pekko-raft.metrics.registry = prometheus.")
+                .response());
   }
 }

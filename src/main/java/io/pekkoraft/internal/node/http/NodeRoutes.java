@@ -77,24 +77,19 @@ public final class NodeRoutes extends AllDirectives {
     var guarded =
         RaftHttp.withErrorsAndBodyLimit(
             new CrossOriginGuard().around(guard.around(routes)), MAX_BODY_BYTES);
-    return extractRequest(
-        request ->
-            extractUnmatchedPath(
-                path -> {
-                  if (!ROOTS.contains(path.replaceFirst("^/", "").split("/", -1)[0])) {
-                    return reject();
-                  }
-                  return AdminGuard.guards(request) && !readOnly ? routes : guarded;
-                }));
+    return extractRequest(request ->
+        extractUnmatchedPath(path -> {
+          if (!ROOTS.contains(path.replaceFirst("^/", "").split("/", -1)[0])) {
+            return reject();
+          }
+          return AdminGuard.guards(request) && !readOnly ? routes : guarded;
+        }));
   }
 
   private Route cluster() {
-    return get(
-        () ->
-            extractRequest(
-                request ->
-                    completeWithFuture(
-                        monitor.status().thenApply(status -> response(status, request)))));
+    return get(() ->
+        extractRequest(request ->
+            completeWithFuture(monitor.status().thenApply(status -> response(status, request)))));
   }
 
   private HttpResponse response(ClusterStatus status, HttpRequest request) {

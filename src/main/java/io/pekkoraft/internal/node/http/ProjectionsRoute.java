@@ -143,11 +143,10 @@ final class ProjectionsRoute extends AdminDirectives {
     // reads would make the total exceed the list, so a complete list would appear truncated.
     return admin
         .status(name)
-        .thenCompose(
-            status ->
-                reader
-                    .skipped(name)
-                    .thenApply(it -> new SkippedEvents(Math.max(status.skipped(), it.size()), it)));
+        .thenCompose(status ->
+            reader
+                .skipped(name)
+                .thenApply(it -> new SkippedEvents(Math.max(status.skipped(), it.size()), it)));
   }
 
   private CompletionStage<?> setOffset(String name, SetOffsetRequest request) {
@@ -175,12 +174,11 @@ final class ProjectionsRoute extends AdminDirectives {
   private CompletionStage<?> deleteRow(String name, RowRequest request) {
     return admin
         .deleteRow(name, request.table().orElse(""), validKey(request.key()))
-        .thenAccept(
-            existed -> {
-              if (!existed) {
-                throw noRow(name);
-              }
-            });
+        .thenAccept(existed -> {
+          if (!existed) {
+            throw noRow(name);
+          }
+        });
   }
 
   /**
@@ -208,16 +206,15 @@ final class ProjectionsRoute extends AdminDirectives {
   private <T extends Record> Supplier<Route> named(
       Class<T> type, BiFunction<String, T, CompletionStage<?>> action) {
     return () ->
-        extractRequest(
-            request -> {
-              var name = request.getUri().query().getOrElse("name", "");
-              require(!name.isEmpty(), "Name the projection, as in ?name=balances.");
-              CompletionStage<?> result =
-                  CompletableFuture.completedStage(JsonBody.of(request, type))
-                      .thenCompose(body -> action.apply(name, body));
-              result = failingWith(StatusCodes.BAD_REQUEST, IllegalArgumentException.class, result);
-              result = failingWith(StatusCodes.NOT_FOUND, NoSuchElementException.class, result);
-              return answer(failingWith(StatusCodes.CONFLICT, IllegalStateException.class, result));
-            });
+        extractRequest(request -> {
+          var name = request.getUri().query().getOrElse("name", "");
+          require(!name.isEmpty(), "Name the projection, as in ?name=balances.");
+          CompletionStage<?> result =
+              CompletableFuture.completedStage(JsonBody.of(request, type))
+                  .thenCompose(body -> action.apply(name, body));
+          result = failingWith(StatusCodes.BAD_REQUEST, IllegalArgumentException.class, result);
+          result = failingWith(StatusCodes.NOT_FOUND, NoSuchElementException.class, result);
+          return answer(failingWith(StatusCodes.CONFLICT, IllegalStateException.class, result));
+        });
   }
 }

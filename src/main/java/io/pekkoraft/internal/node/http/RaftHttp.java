@@ -122,19 +122,17 @@ public final class RaftHttp {
     var server =
         access
             .tls()
-            .map(
-                tls ->
-                    serverWithoutTls.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
+            .map(tls ->
+                serverWithoutTls.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
             .orElse(serverWithoutTls);
     var mainBinding =
         server.bind(withErrorsAndBodyLimit(access.checkHost(host, guardedRoutes), maxBodyBytes));
     return access.probesPort() == 0
         ? mainBinding
-        : mainBinding.thenCompose(
-            binding ->
-                bindProbes(system, host, access.probesPort(), access.checkHost(host, monitoring))
-                    .thenApply(probes -> binding)
-                    .exceptionallyCompose(failure -> unbindAndFail(binding, failure)));
+        : mainBinding.thenCompose(binding ->
+            bindProbes(system, host, access.probesPort(), access.checkHost(host, monitoring))
+                .thenApply(probes -> binding)
+                .exceptionallyCompose(failure -> unbindAndFail(binding, failure)));
   }
 
   private static CompletionStage<ServerBinding> unbindAndFail(
@@ -147,10 +145,9 @@ public final class RaftHttp {
     return server(system, host, port)
         .bind(withErrorsAndBodyLimit(monitoring, 0))
         .thenApply(probes -> probes.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, system))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(
-                    new ProbesBindException(port, ExceptionCauses.root(failure).getMessage())));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(
+                new ProbesBindException(port, ExceptionCauses.root(failure).getMessage())));
   }
 
   private static ServerBuilder server(ActorSystem<?> system, String host, int port) {

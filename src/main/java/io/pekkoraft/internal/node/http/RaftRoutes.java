@@ -194,18 +194,16 @@ public final class RaftRoutes extends AdminDirectives {
       RaftAdmin admin, StatusRedaction redaction) {
     return admin
         .explain()
-        .thenApply(
-            peers -> {
-              var shown = new TreeMap<>(peers);
-              shown.replaceAll((id, peer) -> redaction.explanation(peer));
-              return GroupExplanation.of(admin.name(), shown);
-            });
+        .thenApply(peers -> {
+          var shown = new TreeMap<>(peers);
+          shown.replaceAll((id, peer) -> redaction.explanation(peer));
+          return GroupExplanation.of(admin.name(), shown);
+        });
   }
 
   private Route status(RaftAdmin admin) {
-    return extractRequest(
-        request ->
-            parameterOptional("peer", peer -> status(admin, peer, StatusRedaction.of(request))));
+    return extractRequest(request ->
+        parameterOptional("peer", peer -> status(admin, peer, StatusRedaction.of(request))));
   }
 
   /**
@@ -215,37 +213,31 @@ public final class RaftRoutes extends AdminDirectives {
   private Route status(RaftAdmin admin, Optional<String> peer, StatusRedaction redaction) {
     var statusRequest =
         peer.map(name -> admin.status(requireKnown(admin, name)))
-            .orElseGet(
-                () ->
-                    admin
-                        .status()
-                        .thenApply(statuses -> statuses.values().stream().min(LEADER_FIRST)));
+            .orElseGet(() ->
+                admin.status().thenApply(statuses -> statuses.values().stream().min(LEADER_FIRST)));
     var noAnswer =
         peer.map(name -> "Peer " + name + " does not answer.").orElse("No peer answers.");
     return completeWithFuture(
-        statusRequest.thenApply(
-            reply ->
-                reply
-                    .map(status -> RaftJson.ok(PeerStatus.of(status, redaction::text)))
-                    .orElseGet(
-                        () -> HttpProblem.unavailable(noAnswer + " Try again.").response())));
+        statusRequest.thenApply(reply ->
+            reply
+                .map(status -> RaftJson.ok(PeerStatus.of(status, redaction::text)))
+                .orElseGet(() -> HttpProblem.unavailable(noAnswer + " Try again.").response())));
   }
 
   private static PeerId requireKnown(RaftAdmin admin, String name) {
     return admin.peers().stream()
         .filter(id -> id.value().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new ProblemException(
-                    StatusCodes.NOT_FOUND,
-                    "Group "
-                        + admin.name()
-                        + " has no peer "
-                        + name
-                        + ". Its peers are "
-                        + admin.peers()
-                        + "."));
+        .orElseThrow(() ->
+            new ProblemException(
+                StatusCodes.NOT_FOUND,
+                "Group "
+                    + admin.name()
+                    + " has no peer "
+                    + name
+                    + ". Its peers are "
+                    + admin.peers()
+                    + "."));
   }
 
   private CompletionStage<?> changeMembers(HttpRequest request) {
@@ -308,11 +300,10 @@ public final class RaftRoutes extends AdminDirectives {
     var positions = new ConcurrentSkipListMap<PeerId, LogPosition>();
     var requests =
         peers.stream()
-            .map(
-                peer ->
-                    admin
-                        .takeSnapshot(peer, SNAPSHOT_TIMEOUT)
-                        .thenAccept(at -> positions.put(peer, at)));
+            .map(peer ->
+                admin
+                    .takeSnapshot(peer, SNAPSHOT_TIMEOUT)
+                    .thenAccept(at -> positions.put(peer, at)));
     return CompletionStages.all(requests.toList())
         .thenApply(all -> new SnapshotPositions(positions));
   }

@@ -55,13 +55,11 @@ final class RequestBodyLimit extends AllDirectives {
   }
 
   Route around(Route inner) {
-    return extractRequest(
-        request ->
-            extractMaterializer(
-                materializer ->
-                    onSuccess(
-                        read(request, materializer),
-                        body -> mapRequest(streamed -> streamed.withEntity(body), () -> inner))));
+    return extractRequest(request ->
+        extractMaterializer(materializer ->
+            onSuccess(
+                read(request, materializer),
+                body -> mapRequest(streamed -> streamed.withEntity(body), () -> inner))));
   }
 
   private CompletionStage<RequestEntity> read(HttpRequest request, Materializer materializer) {

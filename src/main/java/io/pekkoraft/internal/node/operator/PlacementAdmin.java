@@ -46,12 +46,11 @@ public final class PlacementAdmin {
         .placement()
         .operations()
         .map(PlacementAdmin::new)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "This node runs without Pekko Cluster, so it has no placement. Include"
-                        + " pekko-raft or pekko-raft-cluster in the configuration to run on a Pekko"
-                        + " Cluster."));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "This node runs without Pekko Cluster, so it has no placement. Include"
+                    + " pekko-raft or pekko-raft-cluster in the configuration to run on a Pekko"
+                    + " Cluster."));
   }
 
   /**

@@ -153,9 +153,8 @@ public final class ClusterErasure {
               } else if (!result.isDone()) {
                 clock
                     .orTimeout(new CompletableFuture<Void>(), POLL_INTERVAL)
-                    .whenComplete(
-                        (none, elapsed) ->
-                            follow(() -> progress(request), request, isLate, result, executor));
+                    .whenComplete((none, elapsed) ->
+                        follow(() -> progress(request), request, isLate, result, executor));
               }
             },
             executor);
@@ -163,9 +162,8 @@ public final class ClusterErasure {
 
   private static String notErased(ErasureReport report) {
     return report.remaining().stream()
-        .map(
-            it ->
-                "Node " + it.node() + " has not erased the deleted data. " + it.progress().detail())
+        .map(it ->
+            "Node " + it.node() + " has not erased the deleted data. " + it.progress().detail())
         .collect(
             Collectors.joining(
                 " ",
@@ -200,13 +198,12 @@ public final class ClusterErasure {
     var note = notes.computeIfAbsent(id, it -> archive.get().noteErasure());
     return clock
         .orTimeout(note.copy(), TIMEOUT)
-        .handle(
-            (stored, failure) -> {
-              if (note.isDone()) {
-                notes.remove(id);
-              }
-              return failure == null ? report : waitingForArchive(report, failure);
-            });
+        .handle((stored, failure) -> {
+          if (note.isDone()) {
+            notes.remove(id);
+          }
+          return failure == null ? report : waitingForArchive(report, failure);
+        });
   }
 
   private static ErasureReport waitingForArchive(ErasureReport report, Throwable failure) {
@@ -239,17 +236,14 @@ public final class ClusterErasure {
         .operations()
         .get()
         .status()
-        .thenCompose(
-            status -> {
-              var replies =
-                  status.dataDirs().stream()
-                      .map(
-                          dataDir ->
-                              ask(dataDir, call)
-                                  .thenApply(it -> new NodeProgress(dataDir.node(), it)))
-                      .toList();
-              return CompletionStages.all(replies).thenApply(ErasureReport::new);
-            });
+        .thenCompose(status -> {
+          var replies =
+              status.dataDirs().stream()
+                  .map(dataDir ->
+                      ask(dataDir, call).thenApply(it -> new NodeProgress(dataDir.node(), it)))
+                  .toList();
+          return CompletionStages.all(replies).thenApply(ErasureReport::new);
+        });
   }
 
   private CompletableFuture<Progress> ask(PlacementStatus.DataDir dataDir, Call call) {

@@ -73,11 +73,10 @@ record DeletionAge(
     long firstSeenMicros = before.map(DeletionAge::firstSeenMicros).orElse(time.micros());
     var deletedAt =
         before
-            .map(
-                it ->
-                    it.pending.since().equals(pending.since())
-                        ? it.deletedAt
-                        : earlier(it.deletedAt, now.minus(age)))
+            .map(it ->
+                it.pending.since().equals(pending.since())
+                    ? it.deletedAt
+                    : earlier(it.deletedAt, now.minus(age)))
             .orElse(now.minus(age));
     var isAgeUnknown = pending.latestMark().isAfter(baseline.plus(ClusterClock.MAX_SKEW));
     var ageUnknownSince =

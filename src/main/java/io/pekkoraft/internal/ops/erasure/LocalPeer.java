@@ -90,10 +90,9 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
                 new ClientMessage.ReadWithIndex<>(
                     new ReplicaCommand.ReadFence(), ReadConsistency.follower(), replyTo),
             TIMEOUT)
-        .exceptionally(
-            failure -> {
-              throw unavailable();
-            });
+        .exceptionally(failure -> {
+          throw unavailable();
+        });
   }
 
   /**
@@ -123,13 +122,9 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
     var needs =
         peers().all().stream()
             .map(peer -> peers().status(peer, TIMEOUT))
-            .map(
-                reply ->
-                    reply.thenApply(
-                        status ->
-                            status
-                                .map(it -> index.isAfter(it.commitIndex()))
-                                .orElse(countsAbsent)));
+            .map(reply ->
+                reply.thenApply(status ->
+                    status.map(it -> index.isAfter(it.commitIndex())).orElse(countsAbsent)));
     return CompletionStages.all(needs.toList()).thenApply(all -> all.contains(true));
   }
 

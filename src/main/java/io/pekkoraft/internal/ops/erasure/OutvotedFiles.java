@@ -87,29 +87,25 @@ public final class OutvotedFiles {
     }
     return service
         .call(Optional.of(address), new Empty(), TIMEOUT)
-        .exceptionally(
-            failure -> {
-              throw new IllegalStateException(
-                  "Node "
-                      + name
-                      + " has not confirmed that it has released its outvoted files. Repeat the"
-                      + " command. Cause: "
-                      + ExceptionCauses.reasonOf(failure));
-            });
+        .exceptionally(failure -> {
+          throw new IllegalStateException(
+              "Node "
+                  + name
+                  + " has not confirmed that it has released its outvoted files. Repeat the"
+                  + " command. Cause: "
+                  + ExceptionCauses.reasonOf(failure));
+        });
   }
 
   private Address addressOf(String name, PlacementStatus status) {
     return status.dataDirs().stream()
         .filter(it -> it.node().equals(name))
-        .filter(
-            it ->
-                it.state() != PlacementStatus.State.DOWN
-                    && it.state() != PlacementStatus.State.LOST)
+        .filter(it ->
+            it.state() != PlacementStatus.State.DOWN && it.state() != PlacementStatus.State.LOST)
         .flatMap(it -> placement.nodeOf(PeerId.of(it.peer())).stream())
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "There is no node " + name + ", or it does not run. Nothing was changed."));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "There is no node " + name + ", or it does not run. Nothing was changed."));
   }
 }

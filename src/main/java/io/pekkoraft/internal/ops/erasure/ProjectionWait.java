@@ -135,35 +135,28 @@ final class ProjectionWait {
         .thenCompose(
             found -> found.isPresent() || isForced ? completedStage(found) : ofViews(client))
         .thenCompose(found -> found.isPresent() ? completedStage(found) : ofOldRows(client))
-        .exceptionally(
-            e ->
-                Optional.of(
-                    "It waits for a group of the event store: " + ExceptionCauses.reasonOf(e)));
+        .exceptionally(e ->
+            Optional.of("It waits for a group of the event store: " + ExceptionCauses.reasonOf(e)));
   }
 
   private CompletionStage<Optional<String>> ofEntity(EventClient client, long to) {
     return client
         .sweep(entity.orElseThrow(), isForced ? to : 0, TIMEOUT)
-        .thenCompose(
-            swept ->
-                swept.isComplete()
-                    ? completedStage(Optional.empty())
-                    : waitingFor(swept.holders(), client));
+        .thenCompose(swept ->
+            swept.isComplete()
+                ? completedStage(Optional.empty())
+                : waitingFor(swept.holders(), client));
   }
 
   private CompletionStage<Optional<String>> ofAll(EventClient client, long to) {
     return client
         .askAllGroups(slice -> new ReadHeld(slice, to, isForced), TIMEOUT)
-        .thenCompose(
-            groups -> {
-              var behind = groups.stream().filter(group -> group.sweptTo() < to).toList();
-              var holders = new TreeSet<String>();
-              behind.forEach(
-                  it -> it.holders().stream().map(Holder::projection).forEach(holders::add));
-              return behind.isEmpty()
-                  ? completedStage(Optional.empty())
-                  : waitingFor(holders, client);
-            });
+        .thenCompose(groups -> {
+          var behind = groups.stream().filter(group -> group.sweptTo() < to).toList();
+          var holders = new TreeSet<String>();
+          behind.forEach(it -> it.holders().stream().map(Holder::projection).forEach(holders::add));
+          return behind.isEmpty() ? completedStage(Optional.empty()) : waitingFor(holders, client);
+        });
   }
 
   private CompletionStage<Optional<String>> ofViews(EventClient client) {
@@ -181,16 +174,14 @@ final class ProjectionWait {
   private CompletionStage<Optional<String>> ofOldRows(EventClient client) {
     return client
         .askAllGroups(ListUnswept::new, TIMEOUT)
-        .thenApply(
-            groups ->
-                groups.stream()
-                    .flatMap(List::stream)
-                    .findFirst()
-                    .map(
-                        name ->
-                            "It waits for the old rows of view "
-                                + name
-                                + " to be removed in the background."));
+        .thenApply(groups ->
+            groups.stream()
+                .flatMap(List::stream)
+                .findFirst()
+                .map(name ->
+                    "It waits for the old rows of view "
+                        + name
+                        + " to be removed in the background."));
   }
 
   private CompletionStage<Optional<String>> waitingFor(
@@ -200,20 +191,19 @@ final class ProjectionWait {
           Optional.of("It waits for deleted events to be removed in the background."));
     }
     return ProjectionCalls.list(client, /* mayBeStale= */ true, TIMEOUT)
-        .thenApply(
-            projections ->
-                Optional.of(
-                    "It waits for these projections to process deleted data: "
-                        + String.join(", ", holders)
-                        + ". "
-                        + projections.stream()
-                            .filter(it -> holders.contains(it.name()))
-                            .map(ProjectionWait::whyStandingStill)
-                            .collect(Collectors.joining())
-                        + "Let them catch up; `pekko-raft ctl projections` shows whether they fail"
-                        + " or are stopped. If the application no longer has one of them, remove it"
-                        + " with `ctl drop`. As a last resort, run `ctl erase --force`; these"
-                        + " projections then never process the deleted data."));
+        .thenApply(projections ->
+            Optional.of(
+                "It waits for these projections to process deleted data: "
+                    + String.join(", ", holders)
+                    + ". "
+                    + projections.stream()
+                        .filter(it -> holders.contains(it.name()))
+                        .map(ProjectionWait::whyStandingStill)
+                        .collect(Collectors.joining())
+                    + "Let them catch up; `pekko-raft ctl projections` shows whether they fail"
+                    + " or are stopped. If the application no longer has one of them, remove it"
+                    + " with `ctl drop`. As a last resort, run `ctl erase --force`; these"
+                    + " projections then never process the deleted data."));
   }
 
   /**

@@ -139,10 +139,9 @@ final class RemainingRows {
     return build.view().orElseThrow().tables().stream()
         .filter(table -> table.lacksEvents() && table.rows() > 0)
         .findFirst()
-        .map(
-            table ->
-                "has processed events in a release of the application that does not declare its "
-                    + (table.name().isEmpty() ? "unnamed table" : "table " + table.name()));
+        .map(table ->
+            "has processed events in a release of the application that does not declare its "
+                + (table.name().isEmpty() ? "unnamed table" : "table " + table.name()));
   }
 
   private CompletionStage<Optional<String>> skipOfDeletedEvent(
@@ -152,14 +151,13 @@ final class RemainingRows {
     }
     var sources = SourcePositions.sourcesOf(build);
     return view.read(new ReadSkips(view.name(), build.header().buildNumber()))
-        .thenCompose(
-            skips ->
-                firstOf(
-                    skips.stream().filter(this::mayCount).toList(),
-                    skip ->
-                        isDeleted(skip, sources, view.client())
-                            .thenApply(
-                                isDeleted -> Optional.of(describe(skip)).filter(it -> isDeleted))));
+        .thenCompose(skips ->
+            firstOf(
+                skips.stream().filter(this::mayCount).toList(),
+                skip ->
+                    isDeleted(skip, sources, view.client())
+                        .thenApply(
+                            isDeleted -> Optional.of(describe(skip)).filter(it -> isDeleted))));
   }
 
   private boolean mayCount(SkipRecord skip) {
@@ -183,17 +181,16 @@ final class RemainingRows {
       return completedStage(true);
     }
     return FeedLookup.at(Offsets.ofWhole(skip.number().get()), sources, client, timeout)
-        .thenApply(
-            entry -> {
-              var isDeleted =
-                  entry
-                      .map(it -> it.payload().isEmpty())
-                      .orElse(!sources.stream().allMatch(Feed::isOfStates));
-              if (!isDeleted) {
-                ofStoredEvents.add(skip);
-              }
-              return isDeleted;
-            });
+        .thenApply(entry -> {
+          var isDeleted =
+              entry
+                  .map(it -> it.payload().isEmpty())
+                  .orElse(!sources.stream().allMatch(Feed::isOfStates));
+          if (!isDeleted) {
+            ofStoredEvents.add(skip);
+          }
+          return isDeleted;
+        });
   }
 
   private static String describe(SkipRecord skip) {

@@ -343,14 +343,13 @@ final class ReplicaPass {
         patience == Patience.NONE
             ? CompletableFuture.completedStage(false)
             : peer.isNeededByOthers(through, patience == Patience.ALL_FOLLOWERS);
-    return isNeeded.thenCompose(
-        needed -> {
-          if (needed) {
-            return enter(State.DISCARDING_LOG);
-          }
-          peer.discardLog(through);
-          return catchUp(next);
-        });
+    return isNeeded.thenCompose(needed -> {
+      if (needed) {
+        return enter(State.DISCARDING_LOG);
+      }
+      peer.discardLog(through);
+      return catchUp(next);
+    });
   }
 
   /**

@@ -41,11 +41,10 @@ final class ClusterGauges {
     gauges.set(
         RaftMeter.CLUSTER_GROUPS,
         Arrays.stream(GroupState.values())
-            .map(
-                state ->
-                    inState(
-                        state.name().toLowerCase(Locale.ROOT),
-                        status.groups().stream().filter(group -> group.state() == state).count()))
+            .map(state ->
+                inState(
+                    state.name().toLowerCase(Locale.ROOT),
+                    status.groups().stream().filter(group -> group.state() == state).count()))
             .toList());
     var up = status.nodes().stream().filter(ClusterStatus.Node::isUp);
     var down = status.nodes().stream().filter(ClusterStatus.Node::down);
@@ -148,11 +147,10 @@ final class ClusterGauges {
 
   private static List<Row> problemsBySeverity(ClusterStatus status) {
     return Arrays.stream(Problem.Severity.values())
-        .map(
-            severity ->
-                new Row(
-                    Tags.of("severity", AdminJson.word(severity)),
-                    status.problems().stream().filter(it -> it.severity() == severity).count()))
+        .map(severity ->
+            new Row(
+                Tags.of("severity", AdminJson.word(severity)),
+                status.problems().stream().filter(it -> it.severity() == severity).count()))
         .toList();
   }
 

@@ -82,9 +82,8 @@ final class MeterRegistration implements Extension {
             "late", droppedCount(system, NodeCounters::late),
             "malformed", droppedCount(system, NodeCounters::malformed),
             "failed", droppedCount(system, NodeCounters::failed));
-    droppedCounts.forEach(
-        (reason, count) ->
-            RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
+    droppedCounts.forEach((reason, count) ->
+        RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
     var scrub = ScrubStatus.get(system);
     scrubCounts =
         Map.of(

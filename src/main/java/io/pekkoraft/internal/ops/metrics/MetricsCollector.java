@@ -89,12 +89,9 @@ final class MetricsCollector {
   }
 
   static Behavior<Message> create(MeterRegistration meterRegistration, Duration interval) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    new MetricsCollector(context, timers, meterRegistration, interval)
-                        .collecting()));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers ->
+            new MetricsCollector(context, timers, meterRegistration, interval).collecting()));
   }
 
   private Behavior<Message> collecting() {
@@ -159,14 +156,13 @@ final class MetricsCollector {
         PeerRegistry.isUsed(system)
             ? ExplanationCollector.ofLocalPeers(system, interval)
             : CompletableFuture.completedStage(List.of());
-    return answers.thenApply(
-        peers ->
-            () -> {
-              peerGauges.update(peers);
-              clusterGauges.update(DowningExtension.get(system));
-              clusterGauges.update(NodeErasure.get(system));
-              gauges.set(RaftMeter.LEADER_CHANGES_MAX, leaderChanges.max(System.nanoTime()));
-            });
+    return answers.thenApply(peers ->
+        () -> {
+          peerGauges.update(peers);
+          clusterGauges.update(DowningExtension.get(system));
+          clusterGauges.update(NodeErasure.get(system));
+          gauges.set(RaftMeter.LEADER_CHANGES_MAX, leaderChanges.max(System.nanoTime()));
+        });
   }
 
   private CompletionStage<Runnable> pollCluster() {
@@ -176,12 +172,11 @@ final class MetricsCollector {
     var monitor = ClusterMonitor.get(system);
     return monitor
         .status()
-        .thenApply(
-            status ->
-                () -> {
-                  clusterGauges.update(status);
-                  clusterGauges.updateClock(monitor.clock());
-                });
+        .thenApply(status ->
+            () -> {
+              clusterGauges.update(status);
+              clusterGauges.updateClock(monitor.clock());
+            });
   }
 
   private CompletionStage<Runnable> pollProjections() {
@@ -253,13 +248,12 @@ final class MetricsCollector {
           lags.mapToLong(lag -> lag.value().longValue()).reduce(0, Math::max));
       var admittedStatuses =
           statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
-      VALUES.forEach(
-          (meter, value) ->
-              gauges.set(
-                  meter,
-                  admittedStatuses.stream()
-                      .map(status -> new Row(tags(status), value.applyAsLong(status)))
-                      .toList()));
+      VALUES.forEach((meter, value) ->
+          gauges.set(
+              meter,
+              admittedStatuses.stream()
+                  .map(status -> new Row(tags(status), value.applyAsLong(status)))
+                  .toList()));
       gauges.set(
           RaftMeter.FOLLOWER_LAG,
           admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList());
@@ -273,11 +267,10 @@ final class MetricsCollector {
 
     private static Stream<Row> followerLags(RaftStatus leader) {
       return leader.followers().entrySet().stream()
-          .map(
-              follower ->
-                  new Row(
-                      tags(leader).and("follower", follower.getKey().value()),
-                      RaftStatusValue.lagOf(follower.getValue(), leader)));
+          .map(follower ->
+              new Row(
+                  tags(leader).and("follower", follower.getKey().value()),
+                  RaftStatusValue.lagOf(follower.getValue(), leader)));
     }
 
     private static Tags tags(RaftStatus status) {

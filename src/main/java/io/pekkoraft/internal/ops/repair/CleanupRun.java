@@ -221,28 +221,26 @@ public final class CleanupRun {
     var planned = entity.snapshotsIn(cleanup.from(), lastSnapshot());
     return store
         .tryToWrite(change.description(), ofSnapshots(entity))
-        .thenCompose(
-            isDone ->
-                isDone || planned.size() == 1
-                    ? completedStage(isDone)
-                    : requireSnapshots(change.id(), planned).thenApply(kept -> false));
+        .thenCompose(isDone ->
+            isDone || planned.size() == 1
+                ? completedStage(isDone)
+                : requireSnapshots(change.id(), planned).thenApply(kept -> false));
   }
 
   private CompletionStage<Void> requireSnapshots(String id, List<Long> planned) {
     return store
         .inspect(id)
-        .handle(
-            (now, failure) -> {
-              if (failure != null
-                  || !Set.copyOf(now.snapshotsIn(cleanup.from(), lastSnapshot()))
-                      .containsAll(planned)) {
-                throw new OutcomeUnknown(
-                    id
-                        + " was changed meanwhile, and the cleanup may have deleted some of its"
-                        + " snapshots. Run it again to see what is left.");
-              }
-              return null;
-            });
+        .handle((now, failure) -> {
+          if (failure != null
+              || !Set.copyOf(now.snapshotsIn(cleanup.from(), lastSnapshot()))
+                  .containsAll(planned)) {
+            throw new OutcomeUnknown(
+                id
+                    + " was changed meanwhile, and the cleanup may have deleted some of its"
+                    + " snapshots. Run it again to see what is left.");
+          }
+          return null;
+        });
   }
 
   private Prune ofSnapshots(EntityInventory entity) {
@@ -267,14 +265,13 @@ public final class CleanupRun {
             Optional.of(entity.version()),
             /* keepsState= */ false,
             /* isRemoval= */ !cleanup.byPrefix())
-        .thenCompose(
-            isDone -> {
-              var resets = isDone && has(RepairOption.RESET_NUMBERS);
-              return store
-                  .reset(id, resets, resets)
-                  .thenApply(done -> isDone)
-                  .exceptionallyCompose(failure -> failedStage(explainReset(id, failure)));
-            });
+        .thenCompose(isDone -> {
+          var resets = isDone && has(RepairOption.RESET_NUMBERS);
+          return store
+              .reset(id, resets, resets)
+              .thenApply(done -> isDone)
+              .exceptionallyCompose(failure -> failedStage(explainReset(id, failure)));
+        });
   }
 
   /**

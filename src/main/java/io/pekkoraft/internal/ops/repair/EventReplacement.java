@@ -130,12 +130,11 @@ public record EventReplacement(
 
   private static String show(Payload value, PayloadCodec codec) {
     try {
-      return ApplicationCode.call(
-          () ->
-              codec
-                  .json(value)
-                  .map(Object::toString)
-                  .orElseGet(() -> PrintableText.of(codec.decode(value))));
+      return ApplicationCode.call(() ->
+          codec
+              .json(value)
+              .map(Object::toString)
+              .orElseGet(() -> PrintableText.of(codec.decode(value))));
     } catch (ApplicationFailure unreadable) {
       return value.bytes().toString();
     }

@@ -153,13 +153,12 @@ final class RepairImpact {
         .flatMap(
             it -> store.await(store.ask(new LoadSnapshot(entity.id(), SnapshotCriteria.upTo(it)))))
         .flatMap(it -> whyUnreadable(it.payload()))
-        .map(
-            reason ->
-                List.of(
-                    "After this change, the entity could not recover from snapshot "
-                        + snapshot.get()
-                        + ": "
-                        + reason))
+        .map(reason ->
+            List.of(
+                "After this change, the entity could not recover from snapshot "
+                    + snapshot.get()
+                    + ": "
+                    + reason))
         .orElse(List.of());
   }
 

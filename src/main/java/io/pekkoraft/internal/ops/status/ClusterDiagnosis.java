@@ -131,9 +131,8 @@ public final class ClusterDiagnosis {
     ofNodes(Kind.NODES_DOWN, down, "down").ifPresent(problems::add);
     var hasMembers = !nodesIn(Membership.MEMBER).isEmpty();
     ofNodes(Kind.NODES_JOINING, nodesIn(Membership.JOINING), "waiting to join the Pekko Cluster")
-        .map(
-            it ->
-                hasMembers ? it : it.withAdvice("No shard runs until a Pekko Cluster has formed."))
+        .map(it ->
+            hasMembers ? it : it.withAdvice("No shard runs until a Pekko Cluster has formed."))
         .ifPresent(problems::add);
   }
 
@@ -157,12 +156,11 @@ public final class ClusterDiagnosis {
    */
   private void checkGrowth() {
     var crowded =
-        nodes(
-            node ->
-                eventReplicasOn(node) == 1
-                    && node.disk()
-                        .filter(it -> !it.full() && it.dataBytes() > it.freeBytes())
-                        .isPresent());
+        nodes(node ->
+            eventReplicasOn(node) == 1
+                && node.disk()
+                    .filter(it -> !it.full() && it.dataBytes() > it.freeBytes())
+                    .isPresent());
     if (!crowded.isEmpty()) {
       var text =
           "A single replica takes more than half of the space on "
@@ -326,11 +324,10 @@ public final class ClusterDiagnosis {
   static Stream<Problem> ofArchive(ArchiveStatus archive) {
     var ofUploads =
         archive.problem().stream()
-            .map(
-                text ->
-                    archive.refused()
-                        ? Problem.of(Kind.ARCHIVE_REFUSED, "New writes are not archived. " + text)
-                        : Problem.of(Kind.ARCHIVE, text));
+            .map(text ->
+                archive.refused()
+                    ? Problem.of(Kind.ARCHIVE_REFUSED, "New writes are not archived. " + text)
+                    : Problem.of(Kind.ARCHIVE, text));
     var ofDrill = archive.lastDrill().flatMap(RestoreDrill::failure).stream();
     var others = Stream.concat(ofDrill, archive.warnings().stream());
     return Stream.concat(ofUploads, others.map(text -> Problem.of(Kind.ARCHIVE, text)));
@@ -338,9 +335,8 @@ public final class ClusterDiagnosis {
 
   private Optional<Problem> ofNodes(Kind kind, List<String> some, String state) {
     return share(some, nodes.size(), "node")
-        .map(
-            subject ->
-                Problem.of(kind, subject + state + ": " + names(some) + ".").withNodes(some));
+        .map(subject ->
+            Problem.of(kind, subject + state + ": " + names(some) + ".").withNodes(some));
   }
 
   private Optional<Problem> ofGroups(Kind kind, Predicate<Group> isAffected, String state) {

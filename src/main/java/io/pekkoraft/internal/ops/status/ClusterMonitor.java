@@ -198,12 +198,10 @@ public final class ClusterMonitor implements Extension {
    */
   private void serveOtherNodes() {
     RaftNode.find(system)
-        .ifPresent(
-            node ->
-                node.serve(
-                    StatusCollector.SERVICE,
-                    (request, timeout) ->
-                        usage().thenApply(own -> StatusReply.success(own.encode()))));
+        .ifPresent(node ->
+            node.serve(
+                StatusCollector.SERVICE,
+                (request, timeout) -> usage().thenApply(own -> StatusReply.success(own.encode()))));
   }
 
   private CompletionStage<NodeUsage> usage() {
@@ -213,30 +211,28 @@ public final class ClusterMonitor implements Extension {
     var gate = PeerRegistry.get(system).gate();
     if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
       return disk.get()
-          .thenApply(
-              own ->
-                  new NodeUsage(
-                      own,
-                      recent,
-                      List.of(),
-                      isOpen,
-                      clock(),
-                      List.of(),
-                      Optional.empty(),
-                      gate.refusal()));
+          .thenApply(own ->
+              new NodeUsage(
+                  own,
+                  recent,
+                  List.of(),
+                  isOpen,
+                  clock(),
+                  List.of(),
+                  Optional.empty(),
+                  gate.refusal()));
     }
     return disk.get()
-        .thenApply(
-            own ->
-                new NodeUsage(
-                    own,
-                    recent,
-                    QueryUsage.of(system),
-                    isOpen,
-                    clock(),
-                    ScrubStatus.get(system).disputed(),
-                    ScrubStatus.get(system).late(),
-                    gate.refusal()));
+        .thenApply(own ->
+            new NodeUsage(
+                own,
+                recent,
+                QueryUsage.of(system),
+                isOpen,
+                clock(),
+                ScrubStatus.get(system).disputed(),
+                ScrubStatus.get(system).late(),
+                gate.refusal()));
   }
 
   private void sampleTraffic() {

@@ -85,11 +85,10 @@ final class GroupRules {
   Group group(OptionalInt placedReplicas) {
     var configuration =
         leader
-            .or(
-                () ->
-                    answers.values().stream()
-                        .filter(RaftStatus::isMember)
-                        .max(Comparator.comparing(status -> status.configuration().version())))
+            .or(() ->
+                answers.values().stream()
+                    .filter(RaftStatus::isMember)
+                    .max(Comparator.comparing(status -> status.configuration().version())))
             .map(status -> status.configuration().configuration());
     var voters = configuration.<Set<PeerId>>map(Configuration::voters).orElse(peers.keySet());
     // Count the leader as serving only if a quorum has responded, because a leader that has lost
@@ -100,13 +99,12 @@ final class GroupRules {
             .map(RaftStatus::id);
     var replicas =
         voters.stream()
-            .map(
-                peer ->
-                    new Replica(
-                        peer.value(),
-                        nodeOf.apply(peer),
-                        serving.equals(Optional.of(peer)),
-                        whyUnhealthy(peer)))
+            .map(peer ->
+                new Replica(
+                    peer.value(),
+                    nodeOf.apply(peer),
+                    serving.equals(Optional.of(peer)),
+                    whyUnhealthy(peer)))
             .toList();
     var wanted = Math.max(voters.size(), placedReplicas.orElse(0));
     var healthy = replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
@@ -132,9 +130,8 @@ final class GroupRules {
    */
   private Stream<Problem> reported() {
     return peers.values().stream()
-        .flatMap(
-            peer ->
-                peer.problems().stream().filter(it -> isOf(it, peer.peer()) || leads(peer.peer())));
+        .flatMap(peer ->
+            peer.problems().stream().filter(it -> isOf(it, peer.peer()) || leads(peer.peer())));
   }
 
   private boolean leads(PeerId peer) {

@@ -34,11 +34,10 @@ record PlacedGroups(
 
   private Stream<String> builtInGroups() {
     return eventGroups.stream()
-        .flatMap(
-            count ->
-                Stream.concat(
-                    IntStream.range(0, count).mapToObj(PlacementTable::groupName),
-                    Stream.of(PlacementTable.GROUP)));
+        .flatMap(count ->
+            Stream.concat(
+                IntStream.range(0, count).mapToObj(PlacementTable::groupName),
+                Stream.of(PlacementTable.GROUP)));
   }
 
   /**

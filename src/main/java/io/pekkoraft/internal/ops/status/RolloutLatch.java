@@ -64,23 +64,21 @@ public final class RolloutLatch {
         .thenApply(StopRules::whyHoldRollout)
         .exceptionally(
             failure -> Optional.of("The status of the groups could not be collected: " + failure))
-        .thenAccept(
-            latest -> {
-              reason = latest;
-              if (latest.isPresent()) {
-                checkLater();
-              }
-            });
+        .thenAccept(latest -> {
+          reason = latest;
+          if (latest.isPresent()) {
+            checkLater();
+          }
+        });
   }
 
   public List<Problem> problems() {
     return reason.stream()
-        .map(
-            text ->
-                Problem.notReady(
-                    "This node has a new data directory, so it reports ready only when one more"
-                        + " node could be stopped safely. "
-                        + text))
+        .map(text ->
+            Problem.notReady(
+                "This node has a new data directory, so it reports ready only when one more"
+                    + " node could be stopped safely. "
+                    + text))
         .toList();
   }
 }

@@ -152,14 +152,12 @@ final class StatusCollector {
     Stream.concat(withPeers, roster.values().stream().map(NodeRoster.Entry::address))
         .distinct()
         .filter(node -> !node.equals(self) && isReachable(node))
-        .forEach(
-            node ->
-                requests.add(
-                    transport
-                        .orElseThrow()
-                        .call(node, SERVICE, new byte[0], TIMEOUT)
-                        .thenAccept(
-                            reply -> usages.put(node, NodeUsage.decode(reply.getValue())))));
+        .forEach(node ->
+            requests.add(
+                transport
+                    .orElseThrow()
+                    .call(node, SERVICE, new byte[0], TIMEOUT)
+                    .thenAccept(reply -> usages.put(node, NodeUsage.decode(reply.getValue())))));
   }
 
   /**
@@ -245,11 +243,10 @@ final class StatusCollector {
 
   private List<ReaderLag> readers(String ownName) {
     var readers = new ArrayList<ReaderLag>();
-    usages.forEach(
-        (node, usage) -> {
-          var name = nameOf(node, ownName);
-          usage.queries().forEach(query -> readers.add(query.on(name)));
-        });
+    usages.forEach((node, usage) -> {
+      var name = nameOf(node, ownName);
+      usage.queries().forEach(query -> readers.add(query.on(name)));
+    });
     readers.sort(Comparator.comparing(ReaderLag::query).thenComparing(ReaderLag::node));
     return readers;
   }
@@ -263,13 +260,12 @@ final class StatusCollector {
             .flatMap(name -> byName.get(name).clock().flatMap(it -> it.problem(name)).stream());
     var scrubs =
         byName.keySet().stream()
-            .flatMap(
-                name ->
-                    byName
-                        .get(name)
-                        .lateScrub()
-                        .map(it -> ClusterDiagnosis.ofLateScrub(name, it))
-                        .stream());
+            .flatMap(name ->
+                byName
+                    .get(name)
+                    .lateScrub()
+                    .map(it -> ClusterDiagnosis.ofLateScrub(name, it))
+                    .stream());
     var closed = new TreeMap<String, String>();
     byName.forEach((name, usage) -> usage.whyClosed().ifPresent(it -> closed.put(name, it)));
     return Stream.of(
@@ -334,10 +330,8 @@ final class StatusCollector {
   private String nameOfNode(String group, PeerId peer) {
     var hasLocator = transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent();
     return addressOf(group, peer)
-        .map(
-            known ->
-                names.computeIfAbsent(
-                    known, unnamed -> hasLocator ? peer.value() : configuredName()))
+        .map(known ->
+            names.computeIfAbsent(known, unnamed -> hasLocator ? peer.value() : configuredName()))
         .orElse(peer.value());
   }
 
@@ -365,10 +359,9 @@ final class StatusCollector {
             .dataDir()
             .map(DataDir::state)
             .filter(it -> isUp || it != State.UP && it != State.DRAINING)
-            .or(
-                () ->
-                    info.filter(it -> location.dataDir().isEmpty() && !hasReplicas)
-                        .map(StatusCollector::stateWithoutReplicas))
+            .or(() ->
+                info.filter(it -> location.dataDir().isEmpty() && !hasReplicas)
+                    .map(StatusCollector::stateWithoutReplicas))
             .orElse(isUp ? State.UP : State.DOWN);
     var isNeeded =
         hasReplicas

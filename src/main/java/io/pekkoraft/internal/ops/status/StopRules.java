@@ -75,11 +75,9 @@ public final class StopRules {
         cluster.groups().stream()
             .filter(group -> group.placed() && group.state() != GroupState.HEALTHY)
             .filter(group -> healthyNodes(group).noneMatch(cluster.self()::equals))
-            .filter(
-                group ->
-                    group.replicas().isEmpty()
-                        || group.replicas().stream()
-                            .anyMatch(replica -> needs(group, replica.node())))
+            .filter(group ->
+                group.replicas().isEmpty()
+                    || group.replicas().stream().anyMatch(replica -> needs(group, replica.node())))
             .toList();
     if (!waiting.isEmpty()) {
       return Optional.of(

@@ -55,12 +55,11 @@ record DeletionDiagnosis(
   }
 
   CompletionStage<Optional<HeldBack>> heldBackBy(String projection) {
-    return holders.thenApply(
-        all ->
-            all.stream()
-                .filter(it -> it.projection().equals(projection))
-                .reduce(Holder::plus)
-                .map(it -> new HeldBack(it.events(), Instant.ofEpochMilli(it.sinceMillis()))));
+    return holders.thenApply(all ->
+        all.stream()
+            .filter(it -> it.projection().equals(projection))
+            .reduce(Holder::plus)
+            .map(it -> new HeldBack(it.events(), Instant.ofEpochMilli(it.sinceMillis()))));
   }
 
   /**
@@ -87,19 +86,17 @@ record DeletionDiagnosis(
             new StoredProjection(state.name(), client, timeout), state.header().buildNumber());
     var givenUp = state.view().isPresent() ? SourcePositions.ofGivenUp(state) : List.<Position>of();
     return gaps.hasMissed(state)
-        .thenCompose(
-            hasMissed ->
-                hasMissed
-                    ? CompletableFuture.completedStage(Gap.MISSED)
-                    : gaps.hasEventsAfter(state, givenUp, /* mayBeStale= */ true)
-                        .thenApply(lacksEvents -> lacksEvents ? Gap.ACCEPTED : Gap.NONE))
+        .thenCompose(hasMissed ->
+            hasMissed
+                ? CompletableFuture.completedStage(Gap.MISSED)
+                : gaps.hasEventsAfter(state, givenUp, /* mayBeStale= */ true)
+                    .thenApply(lacksEvents -> lacksEvents ? Gap.ACCEPTED : Gap.NONE))
         .exceptionally(silent -> Gap.UNKNOWN)
-        .thenApply(
-            found -> {
-              if (state.skips().hasUnlisted() || found == Gap.MISSED) {
-                return Gap.MISSED;
-              }
-              return isAccepted ? Gap.ACCEPTED : found;
-            });
+        .thenApply(found -> {
+          if (state.skips().hasUnlisted() || found == Gap.MISSED) {
+            return Gap.MISSED;
+          }
+          return isAccepted ? Gap.ACCEPTED : found;
+        });
   }
 }

@@ -53,26 +53,24 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
     var lacksEvents =
         force ? completedStage(false) : gaps.hasEventsAfter(state, ownPositions(), false);
     return lacksEvents
-        .thenCompose(
-            lacks -> {
-              if (lacks) {
-                throw refusal(
-                    "it has not processed all events of its source. Run the instance until its lag"
-                        + " is 0. To retire it without processing these events"
-                        + (state.view().isPresent() ? ", which makes the view incomplete" : "")
-                        + ", force the retirement (--force)");
-              }
-              var revision = state.offsetOf(key).revision();
-              return stored.write(
-                  new RetireInstance(state.name(), state.header().buildNumber(), key, revision));
-            })
-        .thenApply(
-            isRetired -> {
-              if (!isRetired) {
-                throw refusal("the projection has changed during this call. Try again");
-              }
-              return Done.done();
-            });
+        .thenCompose(lacks -> {
+          if (lacks) {
+            throw refusal(
+                "it has not processed all events of its source. Run the instance until its lag"
+                    + " is 0. To retire it without processing these events"
+                    + (state.view().isPresent() ? ", which makes the view incomplete" : "")
+                    + ", force the retirement (--force)");
+          }
+          var revision = state.offsetOf(key).revision();
+          return stored.write(
+              new RetireInstance(state.name(), state.header().buildNumber(), key, revision));
+        })
+        .thenApply(isRetired -> {
+          if (!isRetired) {
+            throw refusal("the projection has changed during this call. Try again");
+          }
+          return Done.done();
+        });
   }
 
   private void requireUnused(ProjectionStatus status) {
@@ -99,11 +97,10 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
     }
     var hasOtherSource =
         others.stream()
-            .anyMatch(
-                it ->
-                    it.sources().isEmpty()
-                        ? own.isEmpty()
-                        : !it.sources().stream().map(Feed::inAllSlices).allMatch(own::contains));
+            .anyMatch(it ->
+                it.sources().isEmpty()
+                    ? own.isEmpty()
+                    : !it.sources().stream().map(Feed::inAllSlices).allMatch(own::contains));
     if (!hasOtherSource) {
       throw refusal(
           "the projection reads no other source. Start the instance again, or remove the whole"

@@ -68,13 +68,12 @@ record ProjectionDiagnosis(
     var header = stored.get().header();
     var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
     return status(name, next, own.where(isOfRebuild), Optional.empty())
-        .thenApply(
-            progress ->
-                new Rebuild(
-                    progress,
-                    RebuildRules.obstacle(stored.get()),
-                    header.isFrozen(),
-                    header.rebuild().thaws()))
+        .thenApply(progress ->
+            new Rebuild(
+                progress,
+                RebuildRules.obstacle(stored.get()),
+                header.isFrozen(),
+                header.rebuild().thaws()))
         .thenCompose(rebuild -> status(name, stored, served, Optional.of(rebuild)));
   }
 
@@ -98,12 +97,10 @@ record ProjectionDiagnosis(
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())
-        .filter(
-            it ->
-                !it.sources().isEmpty()
-                    || offsetsIn(stored)
-                        .anyMatch(
-                            offset -> offset.isOfPartition() || offset.key().equals(it.key())))
+        .filter(it ->
+            !it.sources().isEmpty()
+                || offsetsIn(stored)
+                    .anyMatch(offset -> offset.isOfPartition() || offset.key().equals(it.key())))
         .forEach(it -> keys.add(it.key()));
     long skipped = stored.map(it -> it.skips().count()).orElse(0L);
     var partitions = new TreeMap<String, String>();
@@ -121,24 +118,21 @@ record ProjectionDiagnosis(
     var heldBack = deletions.heldBackBy(name).toCompletableFuture();
     return CompletionStages.all(Stream.concat(instances, uncovered).toList())
         .thenCombine(CompletableFuture.allOf(gap, heldBack), (all, done) -> all)
-        .thenApply(
-            all -> {
-              var rebuilding = rebuild.stream().flatMap(it -> it.progress().instances().stream());
-              var state =
-                  Stream.concat(all.stream(), rebuilding)
-                      .map(Instance::state)
-                      .max(State::compareTo);
-              return new ProjectionStatus(
-                  name,
-                  state.orElse(withoutInstances),
-                  view,
-                  all,
-                  skipped,
-                  partitions,
-                  rebuild,
-                  gap.join(),
-                  heldBack.join());
-            });
+        .thenApply(all -> {
+          var rebuilding = rebuild.stream().flatMap(it -> it.progress().instances().stream());
+          var state =
+              Stream.concat(all.stream(), rebuilding).map(Instance::state).max(State::compareTo);
+          return new ProjectionStatus(
+              name,
+              state.orElse(withoutInstances),
+              view,
+              all,
+              skipped,
+              partitions,
+              rebuild,
+              gap.join(),
+              heldBack.join());
+        });
   }
 
   private CompletionStage<Instance> instance(
@@ -157,12 +151,11 @@ record ProjectionDiagnosis(
     var lastFailure =
         own.reports()
             .flatMap(it -> it.lastFailure().stream())
-            .map(
-                it ->
-                    new Failure(
-                        it.at(),
-                        Optional.of(it.text()).filter(any -> showsData),
-                        it.offset().filter(any -> showsData)))
+            .map(it ->
+                new Failure(
+                    it.at(),
+                    Optional.of(it.text()).filter(any -> showsData),
+                    it.offset().filter(any -> showsData)))
             .max(Comparator.comparing(Failure::time));
     var pending =
         own.reports()
@@ -232,10 +225,8 @@ record ProjectionDiagnosis(
     var failed = incomplete.stream().filter(indexes::hasFailed).toList();
     var tables =
         view.tables().stream()
-            .map(
-                it ->
-                    new TableSize(
-                        it.name(), it.keyType(), it.rows(), it.bytes(), it.lacksEvents()));
+            .map(it ->
+                new TableSize(it.name(), it.keyType(), it.rows(), it.bytes(), it.lacksEvents()));
     return new ViewSize(view.rows(), view.bytes(), incomplete, failed, tables.toList());
   }
 }

@@ -118,11 +118,10 @@ public final class ProjectionMonitor {
       answers.add(
           client
               .ask(request, TIMEOUT)
-              .thenAccept(
-                  states -> {
-                    states.forEach(state -> stored.put(state.name(), state));
-                    silent.remove(group);
-                  }));
+              .thenAccept(states -> {
+                states.forEach(state -> stored.put(state.name(), state));
+                silent.remove(group);
+              }));
     }
     return CompletionStages.all(answers)
         .exceptionally(someAreSilent -> List.of())
@@ -174,12 +173,11 @@ public final class ProjectionMonitor {
   private CompletionStage<List<Problem>> storedProblems() {
     var answer =
         overview()
-            .thenAccept(
-                listing ->
-                    lastProblems =
-                        listing.projections().stream()
-                            .flatMap(it -> ProjectionProblems.of(it).stream())
-                            .toList());
+            .thenAccept(listing ->
+                lastProblems =
+                    listing.projections().stream()
+                        .flatMap(it -> ProjectionProblems.of(it).stream())
+                        .toList());
     return SystemClock.of(system)
         .orTimeout(answer.toCompletableFuture(), MAX_AGE)
         .handle((done, failure) -> lastProblems);

@@ -110,13 +110,12 @@ public final class ProjectionReader {
   public CompletionStage<ProjectionState> existing(String name) {
     return stored(name)
         .state(Optional.empty())
-        .thenApply(
-            state -> {
-              if (!state.header().exists()) {
-                throw notFound("There is no projection " + name);
-              }
-              return state;
-            });
+        .thenApply(state -> {
+          if (!state.header().exists()) {
+            throw notFound("There is no projection " + name);
+          }
+          return state;
+        });
   }
 
   /**
@@ -127,13 +126,12 @@ public final class ProjectionReader {
    */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)
-        .thenApply(
-            state -> {
-              if (state.view().isEmpty() && !state.instances().isEmpty()) {
-                throw notFound("Projection " + name + " has no view");
-              }
-              return state;
-            });
+        .thenApply(state -> {
+          if (state.view().isEmpty() && !state.instances().isEmpty()) {
+            throw notFound("Projection " + name + " has no view");
+          }
+          return state;
+        });
   }
 
   public static NoSuchElementException notFound(String fact) {

@@ -72,12 +72,10 @@ public record ProjectionSkips(
   private static CompletionStage<Optional<SkipRecord.Event>> eventOf(
       SkipRecord skip, FeedLookup source) {
     return skip.number()
-        .filter(
-            offset ->
-                offset > 0 && skip.reason() != SkipRecord.Reason.MOVED && skip.event().isEmpty())
-        .map(
-            offset ->
-                source.at(Offsets.ofWhole(offset)).thenApply(it -> it.map(SkipRecord.Event::of)))
+        .filter(offset ->
+            offset > 0 && skip.reason() != SkipRecord.Reason.MOVED && skip.event().isEmpty())
+        .map(offset ->
+            source.at(Offsets.ofWhole(offset)).thenApply(it -> it.map(SkipRecord.Event::of)))
         .orElse(completedStage(skip.event()));
   }
 
@@ -106,19 +104,17 @@ public record ProjectionSkips(
   public CompletionStage<Done> skip(ProjectionState state, String key, String offset) {
     return monitor
         .status(state)
-        .thenCompose(
-            status -> {
-              var failing =
-                  state.live().stream()
-                      .filter(it -> !it.header().isFrozen())
-                      .filter(it -> isAt(it, statusOf(it, state, status), key, offset))
-                      .toList();
-              return failing.isEmpty()
-                  ? requireSkipped(state, status, key, offset)
-                  : CompletionStages.all(
-                          failing.stream().map(it -> order(it, key, offset)).toList())
-                      .thenApply(all -> Done.done());
-            });
+        .thenCompose(status -> {
+          var failing =
+              state.live().stream()
+                  .filter(it -> !it.header().isFrozen())
+                  .filter(it -> isAt(it, statusOf(it, state, status), key, offset))
+                  .toList();
+          return failing.isEmpty()
+              ? requireSkipped(state, status, key, offset)
+              : CompletionStages.all(failing.stream().map(it -> order(it, key, offset)).toList())
+                  .thenApply(all -> Done.done());
+        });
   }
 
   /**
@@ -152,23 +148,20 @@ public record ProjectionSkips(
   private CompletionStage<Done> requireSkipped(
       ProjectionState state, ProjectionStatus status, String key, String offset) {
     return CompletionStages.all(state.live().stream().map(it -> isListed(it, key, offset)).toList())
-        .thenApply(
-            listed -> {
-              if (!listed.contains(true)) {
-                throw notSkipped(
-                    key, offset, failingAt(status, key), "is not failing on that event");
-              }
-              return Done.done();
-            });
+        .thenApply(listed -> {
+          if (!listed.contains(true)) {
+            throw notSkipped(key, offset, failingAt(status, key), "is not failing on that event");
+          }
+          return Done.done();
+        });
   }
 
   private CompletionStage<Boolean> isListed(ProjectionState state, String key, String offset) {
     return skipsOf(state)
-        .thenApply(
-            skips ->
-                skips.stream()
-                    .filter(it -> it.reason() != SkipRecord.Reason.MOVED)
-                    .anyMatch(it -> it.instance().equals(key) && it.offset().equals(offset)));
+        .thenApply(skips ->
+            skips.stream()
+                .filter(it -> it.reason() != SkipRecord.Reason.MOVED)
+                .anyMatch(it -> it.instance().equals(key) && it.offset().equals(offset)));
   }
 
   private CompletionStage<Done> order(ProjectionState state, String key, String offset) {
@@ -179,19 +172,18 @@ public record ProjectionSkips(
         .filter(Boolean::booleanValue)
         .takeWithin(stored.timeout())
         .orElse(Source.single(false))
-        .map(
-            isFollowed -> {
-              if (!isFollowed) {
-                throw notSkipped(
-                    key,
-                    offset,
-                    Optional.empty(),
-                    "has not failed on that event again within "
-                        + stored.timeout().toMillis()
-                        + " ms. The instance will still skip the event if it fails on it later");
-              }
-              return Done.done();
-            })
+        .map(isFollowed -> {
+          if (!isFollowed) {
+            throw notSkipped(
+                key,
+                offset,
+                Optional.empty(),
+                "has not failed on that event again within "
+                    + stored.timeout().toMillis()
+                    + " ms. The instance will still skip the event if it fails on it later");
+          }
+          return Done.done();
+        })
         .runWith(Sink.head(), system);
   }
 
@@ -207,37 +199,27 @@ public record ProjectionSkips(
     // see a pending order and a failure at another offset, and wrongly conclude that the instance
     // had processed the event without a skip.
     return failingAt(build, key)
-        .thenCompose(
-            at ->
-                stored
-                    .state(Optional.empty())
-                    .thenApply(
-                        served ->
-                            served
-                                .in(build)
-                                .orElseThrow(
-                                    () ->
-                                        notSkipped(
-                                            key,
-                                            offset,
-                                            Optional.empty(),
-                                            "was rebuilt or dropped")))
-                    .thenCompose(state -> isFollowed(state, at, key, offset)));
+        .thenCompose(at ->
+            stored
+                .state(Optional.empty())
+                .thenApply(served ->
+                    served
+                        .in(build)
+                        .orElseThrow(() ->
+                            notSkipped(key, offset, Optional.empty(), "was rebuilt or dropped")))
+                .thenCompose(state -> isFollowed(state, at, key, offset)));
   }
 
   private CompletionStage<Optional<String>> failingAt(long build, String key) {
     return stored
         .state(Optional.empty())
-        .thenCompose(
-            served ->
-                monitor
-                    .status(served)
-                    .thenApply(
-                        status ->
-                            served
-                                .in(build)
-                                .flatMap(
-                                    state -> failingAt(statusOf(state, served, status), key))));
+        .thenCompose(served ->
+            monitor
+                .status(served)
+                .thenApply(status ->
+                    served
+                        .in(build)
+                        .flatMap(state -> failingAt(statusOf(state, served, status), key))));
   }
 
   private CompletionStage<Boolean> isFollowed(
@@ -249,17 +231,16 @@ public record ProjectionSkips(
       return completedStage(false);
     }
     return isListed(state, key, offset)
-        .thenApply(
-            isListed -> {
-              if (!isListed && !state.skips().hasUnlisted()) {
-                throw notSkipped(
-                    key,
-                    offset,
-                    Optional.empty(),
-                    "has received another request to skip an event in the meantime");
-              }
-              return true;
-            });
+        .thenApply(isListed -> {
+          if (!isListed && !state.skips().hasUnlisted()) {
+            throw notSkipped(
+                key,
+                offset,
+                Optional.empty(),
+                "has received another request to skip an event in the meantime");
+          }
+          return true;
+        });
   }
 
   private IllegalStateException notSkipped(

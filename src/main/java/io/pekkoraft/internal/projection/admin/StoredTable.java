@@ -148,11 +148,10 @@ public final class StoredTable {
     var row = stored.value().orElseThrow();
     try {
       var value =
-          ApplicationCode.call(
-              () ->
-                  codec
-                      .json(row)
-                      .orElseGet(() -> TextNode.valueOf(PrintableText.of(codec.decode(row)))));
+          ApplicationCode.call(() ->
+              codec
+                  .json(row)
+                  .orElseGet(() -> TextNode.valueOf(PrintableText.of(codec.decode(row)))));
       return new Row(key, value, Optional.empty());
     } catch (ApplicationFailure e) {
       return new Row(key, NullNode.getInstance(), Optional.of(e.getMessage()));
@@ -195,21 +194,20 @@ public final class StoredTable {
     return read(build, key)
         .thenApply(row -> row.value().map(it -> deletion(stored.name(), build, row)))
         .thenCompose(commit -> CompletionStages.mapIfPresent(commit, stored::write))
-        .thenCompose(
-            outcome -> {
-              if (outcome.isEmpty()) {
-                // The row does not exist. After a retry, report it as deleted by this call, because
-                // an earlier attempt may have succeeded although its response was lost.
-                return completedStage(attempt > 1);
-              }
-              return switch (outcome.get()) {
-                case COMMITTED -> completedStage(true);
-                // The build has been discarded, for example because a rebuild has ended, so its
-                // rows are gone.
-                case INTERRUPTED -> completedStage(false);
-                default -> delete(build, key, attempt + 1);
-              };
-            });
+        .thenCompose(outcome -> {
+          if (outcome.isEmpty()) {
+            // The row does not exist. After a retry, report it as deleted by this call, because
+            // an earlier attempt may have succeeded although its response was lost.
+            return completedStage(attempt > 1);
+          }
+          return switch (outcome.get()) {
+            case COMMITTED -> completedStage(true);
+            // The build has been discarded, for example because a rebuild has ended, so its
+            // rows are gone.
+            case INTERRUPTED -> completedStage(false);
+            default -> delete(build, key, attempt + 1);
+          };
+        });
   }
 
   /**

@@ -129,11 +129,8 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   private static List<Feed> inSlicesOf(Feed range, List<Feed> feeds) {
     return feeds.stream()
         .filter(Feed::isBySlices)
-        .flatMap(
-            it ->
-                it
-                    .within(new Feed(it.kind(), it.name(), range.minSlice(), range.maxSlice()))
-                    .stream())
+        .flatMap(it ->
+            it.within(new Feed(it.kind(), it.name(), range.minSlice(), range.maxSlice())).stream())
         .toList();
   }
 

@@ -33,9 +33,8 @@ final class LargeChangeRules {
     return build.served().live().stream()
         .filter(LargeChangeRules::isUnfinishedIn)
         .findAny()
-        .map(
-            it ->
-                ViewChange.applySome(it.keys(), it.view().orElseThrow().largeChange(), it.store()));
+        .map(it ->
+            ViewChange.applySome(it.keys(), it.view().orElseThrow().largeChange(), it.store()));
   }
 
   /**

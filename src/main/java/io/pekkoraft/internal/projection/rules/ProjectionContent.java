@@ -39,12 +39,11 @@ public record ProjectionContent(ReadHandle handle) {
     return headers.stream()
         .map(Keys::idOf)
         .map(it -> StoredBuild.stateOf(it, whole(it).handle))
-        .filter(
-            it ->
-                it.header().exists()
-                    || it.header().pause().isPaused()
-                    || !it.instances().isEmpty()
-                    || !it.offsets().isEmpty())
+        .filter(it ->
+            it.header().exists()
+                || it.header().pause().isPaused()
+                || !it.instances().isEmpty()
+                || !it.offsets().isEmpty())
         .toList();
   }
 

@@ -171,9 +171,8 @@ record RegistrationRules(StoredBuild build) {
     build.live().forEach(it -> it.view().ifPresent(view -> views.put(it.keys(), view)));
     views.values().removeIf(view -> view.newest().version() > request.version());
     return change -> {
-      views.forEach(
-          (at, view) ->
-              change.put(at.view(), ProjectionRecords.encode(view.withNewest(Release.NONE))));
+      views.forEach((at, view) ->
+          change.put(at.view(), ProjectionRecords.encode(view.withNewest(Release.NONE))));
       return Done.done();
     };
   }

@@ -110,9 +110,8 @@ final class DroppedEntries {
     // the application's serializer and opens the application's source.
     this.actor =
         run.system.systemActorOf(
-            Behaviors.<Message>setup(
-                context ->
-                    Behaviors.withTimers(timers -> new Phases(context.getSelf(), timers).idle())),
+            Behaviors.<Message>setup(context ->
+                Behaviors.withTimers(timers -> new Phases(context.getSelf(), timers).idle())),
             LocalInstances.get(run.system).newActorName("raft-dropped-entries"),
             RaftDispatchers.PROJECTIONS);
   }
@@ -227,11 +226,10 @@ final class DroppedEntries {
                       run.deliversNothingAfter(start)
                           .thenApply(isEmpty -> isEmpty ? new AllDropped(end) : Simple.KEPT),
                   run.executor)
-              .exceptionallyCompose(
-                  failure ->
-                      FeedReader.isOutage(ExceptionCauses.unwrapped(failure))
-                          ? CompletableFuture.completedStage(Simple.STORE_SILENT)
-                          : CompletableFuture.failedStage(failure)));
+              .exceptionallyCompose(failure ->
+                  FeedReader.isOutage(ExceptionCauses.unwrapped(failure))
+                      ? CompletableFuture.completedStage(Simple.STORE_SILENT)
+                      : CompletableFuture.failedStage(failure)));
       return inAnyPhase(
           Behaviors.receive(Message.class)
               .onMessage(AllDropped.class, dropped -> saving(start, dropped.end(), checkedTo))
@@ -320,17 +318,16 @@ final class DroppedEntries {
     }
 
     private void tellSelf(CompletionStage<Message> outcome) {
-      outcome.whenComplete(
-          (message, failure) -> {
-            if (failure != null) {
-              LOG.debug(
-                  "{} could not advance its stored offset past the entries that its source filters"
-                      + " out.",
-                  run.id,
-                  failure);
-            }
-            self.tell(failure == null ? message : Simple.KEPT);
-          });
+      outcome.whenComplete((message, failure) -> {
+        if (failure != null) {
+          LOG.debug(
+              "{} could not advance its stored offset past the entries that its source filters"
+                  + " out.",
+              run.id,
+              failure);
+        }
+        self.tell(failure == null ? message : Simple.KEPT);
+      });
     }
 
     /**

@@ -49,10 +49,9 @@ public final class EntityTypesProvider<E> extends SourceProvider<Offset, EventEn
       Supplier<CompletionStage<Optional<Offset>>> offset) {
     return offset
         .get()
-        .thenApply(
-            stored ->
-                journal.eventsBySlices(
-                    entityTypes, minSlice, maxSlice, stored.orElse(Offset.noOffset())));
+        .thenApply(stored ->
+            journal.eventsBySlices(
+                entityTypes, minSlice, maxSlice, stored.orElse(Offset.noOffset())));
   }
 
   @Override

@@ -66,9 +66,8 @@ public record EnvelopeSource<O, E>(
         provider,
         offset ->
             PayloadCodec.toJava(
-                    provider.source(
-                        () ->
-                            PluginStore.toScala(offset.get().thenApply(OptionConverters::toScala))))
+                    provider.source(() ->
+                        PluginStore.toScala(offset.get().thenApply(OptionConverters::toScala))))
                 .thenApply(Source::fromGraph),
         provider::extractOffset,
         provider::extractCreationTime,

@@ -113,12 +113,11 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
     @Override
     public CompletionStage<Done> stop() {
       return PayloadCodec.toJava(handler.tryStop())
-          .whenComplete(
-              (done, failure) -> {
-                if (handler instanceof ActorHandlerInit<?> withActor) {
-                  Adapter.toClassic(withActor.getActor()).tell(PoisonPill.getInstance(), null);
-                }
-              });
+          .whenComplete((done, failure) -> {
+            if (handler instanceof ActorHandlerInit<?> withActor) {
+              Adapter.toClassic(withActor.getActor()).tell(PoisonPill.getInstance(), null);
+            }
+          });
     }
 
     @Override
@@ -142,11 +141,10 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
     CompletionStage<Done> process(ReceivedEnvelope<E> one) {
       return recovery
           .apply(one, () -> call(List.of(one)))
-          .thenApply(
-              skip -> {
-                skip.ifPresentOrElse(it -> run.skips.add(one, it), () -> processed(List.of(one)));
-                return Done.done();
-              });
+          .thenApply(skip -> {
+            skip.ifPresentOrElse(it -> run.skips.add(one, it), () -> processed(List.of(one)));
+            return Done.done();
+          });
     }
 
     /**
@@ -160,11 +158,10 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
      */
     CompletionStage<Done> processAtMostOnce(ReceivedEnvelope<E> one) {
       return run.saveBefore(one)
-          .thenCompose(
-              saved ->
-                  process(one)
-                      .thenCompose(done -> saveIfSkipped(one))
-                      .whenComplete((done, failure) -> run.intake.committedUpTo(one)));
+          .thenCompose(saved ->
+              process(one)
+                  .thenCompose(done -> saveIfSkipped(one))
+                  .whenComplete((done, failure) -> run.intake.committedUpTo(one)));
     }
 
     CompletionStage<Done> saveIfSkipped(ReceivedEnvelope<E> one) {
@@ -195,16 +192,15 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
           isSearch
               ? run.backOnExecutor(call(group)).thenApply(Optional::isEmpty)
               : recovery.apply(group.get(0), () -> call(group)).thenApply(Optional::isEmpty);
-      return succeeds.thenCompose(
-          isProcessed -> {
-            if (isProcessed) {
-              processed(group);
-              return run.saveAfter(group);
-            }
-            var half = group.size() / 2;
-            return processGroup(group.subList(0, half), isSearch)
-                .thenCompose(done -> processGroup(group.subList(half, group.size()), isSearch));
-          });
+      return succeeds.thenCompose(isProcessed -> {
+        if (isProcessed) {
+          processed(group);
+          return run.saveAfter(group);
+        }
+        var half = group.size() / 2;
+        return processGroup(group.subList(0, half), isSearch)
+            .thenCompose(done -> processGroup(group.subList(half, group.size()), isSearch));
+      });
     }
 
     void processed(List<ReceivedEnvelope<E>> group) {

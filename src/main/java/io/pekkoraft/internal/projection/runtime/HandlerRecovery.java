@@ -73,21 +73,19 @@ final class HandlerRecovery<E> {
       int retriesLeft,
       CompletableFuture<Optional<SkipRecord>> result) {
     run.backOnExecutor(attempt.get())
-        .thenCompose(
-            failure -> {
-              var skip = failure.flatMap(cause -> decide(envelope, cause, retriesLeft));
-              if (failure.isEmpty() || skip.isPresent()) {
-                result.complete(skip);
-                return CompletableFuture.completedStage(null);
-              }
-              return run.pause(rule.delay())
-                  .thenAccept(done -> attempt(envelope, attempt, retriesLeft - 1, result));
-            })
-        .exceptionally(
-            failure -> {
-              result.completeExceptionally(failure);
-              return null;
-            });
+        .thenCompose(failure -> {
+          var skip = failure.flatMap(cause -> decide(envelope, cause, retriesLeft));
+          if (failure.isEmpty() || skip.isPresent()) {
+            result.complete(skip);
+            return CompletableFuture.completedStage(null);
+          }
+          return run.pause(rule.delay())
+              .thenAccept(done -> attempt(envelope, attempt, retriesLeft - 1, result));
+        })
+        .exceptionally(failure -> {
+          result.completeExceptionally(failure);
+          return null;
+        });
   }
 
   /**

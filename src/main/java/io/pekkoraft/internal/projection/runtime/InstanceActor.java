@@ -157,20 +157,11 @@ final class InstanceActor<O, E> {
     var listing = LocalInstances.get(system).newListing();
     var stopped = new CompletableFuture<Done>();
     Behavior<Message> behavior =
-        Behaviors.setup(
-            context ->
-                Behaviors.withTimers(
-                    timers ->
-                        new InstanceActor<>(
-                                context,
-                                timers,
-                                projection,
-                                stored,
-                                selector,
-                                restarts,
-                                listing,
-                                stopped)
-                            .starting()));
+        Behaviors.setup(context ->
+            Behaviors.withTimers(timers ->
+                new InstanceActor<>(
+                        context, timers, projection, stored, selector, restarts, listing, stopped)
+                    .starting()));
     var actor =
         system.systemActorOf(
             behavior,
@@ -445,16 +436,14 @@ final class InstanceActor<O, E> {
         stored
             .read(new ReadProjection(id.name(), key, /* mayBeStale= */ true))
             .thenApply(selector::select)
-            .thenCompose(
-                state ->
-                    lacksWrites.test(state)
-                        ? stored.state(key).thenApply(selector::select)
-                        : CompletableFuture.completedStage(state))
-            .thenCompose(
-                state ->
-                    selector.follows(state)
-                        ? stored.claimSlices(state, id.key()).thenApply(selector::select)
-                        : CompletableFuture.completedStage(state)),
+            .thenCompose(state ->
+                lacksWrites.test(state)
+                    ? stored.state(key).thenApply(selector::select)
+                    : CompletableFuture.completedStage(state))
+            .thenCompose(state ->
+                selector.follows(state)
+                    ? stored.claimSlices(state, id.key()).thenApply(selector::select)
+                    : CompletableFuture.completedStage(state)),
         (state, failure) ->
             failure == null ? new Polled(state, lacksWrites.test(state)) : Simple.POLL_FAILED);
     return Behaviors.same();

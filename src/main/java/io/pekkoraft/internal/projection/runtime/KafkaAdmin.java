@@ -54,17 +54,15 @@ final class KafkaAdmin {
    */
   static @Nullable String property(Object settings, String name) {
     return (String)
-        ask(
-            () ->
-                settings.getClass().getMethod("getProperty", String.class).invoke(settings, name));
+        ask(() ->
+            settings.getClass().getMethod("getProperty", String.class).invoke(settings, name));
   }
 
   boolean hasCommittedOffsets() {
-    return ask(
-        () -> {
-          var result = api.getMethod("listConsumerGroupOffsets", String.class).invoke(admin, group);
-          return !awaitMap(result, "partitionsToOffsetAndMetadata").isEmpty();
-        });
+    return ask(() -> {
+      var result = api.getMethod("listConsumerGroupOffsets", String.class).invoke(admin, group);
+      return !awaitMap(result, "partitionsToOffsetAndMetadata").isEmpty();
+    });
   }
 
   /**
@@ -80,16 +78,15 @@ final class KafkaAdmin {
 
   /** Returns the end offset of a partition, which is the offset that its next record will have. */
   long endOf(String topic, int partition) {
-    return ask(
-        () -> {
-          var key =
-              type("common.TopicPartition")
-                  .getConstructor(String.class, int.class)
-                  .newInstance(topic, partition);
-          var latest = type("clients.admin.OffsetSpec").getMethod("latest").invoke(null);
-          var result = api.getMethod("listOffsets", Map.class).invoke(admin, Map.of(key, latest));
-          return (Long) get(awaitMap(result, "all").get(key), "offset");
-        });
+    return ask(() -> {
+      var key =
+          type("common.TopicPartition")
+              .getConstructor(String.class, int.class)
+              .newInstance(topic, partition);
+      var latest = type("clients.admin.OffsetSpec").getMethod("latest").invoke(null);
+      var result = api.getMethod("listOffsets", Map.class).invoke(admin, Map.of(key, latest));
+      return (Long) get(awaitMap(result, "all").get(key), "offset");
+    });
   }
 
   void close() {

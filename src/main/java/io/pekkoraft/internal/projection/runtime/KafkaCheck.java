@@ -137,24 +137,23 @@ final class KafkaCheck {
    */
   private void requireProcessedRecords(Map<String, Long> processedTo) {
     var existing = admin.topics();
-    processedTo.forEach(
-        (partition, offset) -> {
-          var name = PARTITION.matcher(partition);
-          var identity = name.matches() ? existing.get(name.group(1)) : null;
-          if (identity == null) {
-            return;
-          }
-          var topic = name.group(1);
-          if (!identity.equals(topics.computeIfAbsent(topic, any -> identity))
-              || admin.endOf(topic, Integer.parseInt(name.group(2))) <= offset) {
-            recordGap.run();
-            throw new IllegalStateException(
-                "Partition "
-                    + partition
-                    + " was re-created or truncated, so the projection would treat its new records"
-                    + " as already processed. Rebuild the projection.");
-          }
-        });
+    processedTo.forEach((partition, offset) -> {
+      var name = PARTITION.matcher(partition);
+      var identity = name.matches() ? existing.get(name.group(1)) : null;
+      if (identity == null) {
+        return;
+      }
+      var topic = name.group(1);
+      if (!identity.equals(topics.computeIfAbsent(topic, any -> identity))
+          || admin.endOf(topic, Integer.parseInt(name.group(2))) <= offset) {
+        recordGap.run();
+        throw new IllegalStateException(
+            "Partition "
+                + partition
+                + " was re-created or truncated, so the projection would treat its new records"
+                + " as already processed. Rebuild the projection.");
+      }
+    });
   }
 
   void close() {
@@ -170,12 +169,11 @@ final class KafkaCheck {
   private static Map<String, Long> numbersOf(MergeableOffset<?> offset) {
     var numbers = new HashMap<String, Long>();
     CollectionConverters.asJava(offset.entries())
-        .forEach(
-            (partition, value) -> {
-              if (value instanceof Number number) {
-                numbers.put(partition, number.longValue());
-              }
-            });
+        .forEach((partition, value) -> {
+          if (value instanceof Number number) {
+            numbers.put(partition, number.longValue());
+          }
+        });
     return numbers;
   }
 

@@ -330,14 +330,13 @@ final class KnownOffsets {
     var latest = new LinkedHashMap<Name, Object>();
     offsets.forEach(offset -> latest.putAll(entriesOf(offset)));
     var next = new ArrayList<StoredOffset>();
-    latest.forEach(
-        (name, offset) -> {
-          var value = Optional.of(encoder.apply(offset));
-          next.add(
-              name.isOfPartition() && !isExact
-                  ? new StoredOffset(name.key(), true, Commit.ANY_REVISION, run, value)
-                  : storedOrInitial(name).next(run, value));
-        });
+    latest.forEach((name, offset) -> {
+      var value = Optional.of(encoder.apply(offset));
+      next.add(
+          name.isOfPartition() && !isExact
+              ? new StoredOffset(name.key(), true, Commit.ANY_REVISION, run, value)
+              : storedOrInitial(name).next(run, value));
+    });
     return next;
   }
 

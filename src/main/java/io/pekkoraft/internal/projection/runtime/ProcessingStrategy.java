@@ -136,13 +136,12 @@ public abstract class ProcessingStrategy<E> {
             Flow.<ReceivedEnvelope<E>>create()
                 .map(received -> Pair.<E, ProjectionContext>create(received.envelope(), received))
                 .via(handler.asFlow())
-                .map(
-                    result -> {
-                      var received = (ReceivedEnvelope<E>) result.second();
-                      run.verifyOrder(() -> run.order.verifyOutOfFlow(received));
-                      run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
-                      return received;
-                    })
+                .map(result -> {
+                  var received = (ReceivedEnvelope<E>) result.second();
+                  run.verifyOrder(() -> run.order.verifyOutOfFlow(received));
+                  run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
+                  return received;
+                })
                 .via(savingOffsets(run));
       }
     };

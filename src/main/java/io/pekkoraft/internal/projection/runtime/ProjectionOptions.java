@@ -72,9 +72,8 @@ record ProjectionOptions<E>(
    */
   RestartSettings restarts(ActorSystem<?> system) {
     var max = system.settings().config().getInt("pekko.projection.restart-backoff.max-restarts");
-    return restarts.orElseGet(
-        () ->
-            ProjectionSettings.apply(system).restartBackoff().withMaxRestarts(max, Duration.ZERO));
+    return restarts.orElseGet(() ->
+        ProjectionSettings.apply(system).restartBackoff().withMaxRestarts(max, Duration.ZERO));
   }
 
   HandlerRecoveryStrategy recovery(ActorSystem<?> system) {

@@ -213,11 +213,10 @@ final class ProjectionRun<O, E> {
         .concatLazy(
             Source.lazySource(
                 () -> runState.failure().map(Source::<Done>failed).orElseGet(Source::empty)))
-        .watchTermination(
-            (unused, drained) ->
-                drained
-                    .handleAsync((done, cause) -> cause, executor)
-                    .thenCompose(cause -> end(opened, cause)));
+        .watchTermination((unused, drained) ->
+            drained
+                .handleAsync((done, cause) -> cause, executor)
+                .thenCompose(cause -> end(opened, cause)));
   }
 
   static Attributes ownDispatcher() {
@@ -295,14 +294,13 @@ final class ProjectionRun<O, E> {
     return sources
         .recorded()
         .thenCompose(feeds -> readState())
-        .thenApply(
-            state -> {
-              if (InstanceDirectives.requireRestart(begunIn, state, id.key())) {
-                throw new Interrupted();
-              }
-              var instance = state.instanceOrNew(id.key());
-              return query.stream().flatMap(feed -> instance.sharesOf(feed).stream()).toList();
-            });
+        .thenApply(state -> {
+          if (InstanceDirectives.requireRestart(begunIn, state, id.key())) {
+            throw new Interrupted();
+          }
+          var instance = state.instanceOrNew(id.key());
+          return query.stream().flatMap(feed -> instance.sharesOf(feed).stream()).toList();
+        });
   }
 
   /**
@@ -347,13 +345,12 @@ final class ProjectionRun<O, E> {
   private CompletionStage<Optional<Throwable>> postponeIfSlicesMayMove(Throwable failure) {
     return stored
         .state(Optional.empty())
-        .thenApply(
-            state -> {
-              if (state.instances().stream().allMatch(it -> it.ownership().shares().isEmpty())) {
-                throw new CompletionException(ExceptionCauses.unwrapped(failure));
-              }
-              return Optional.of(ExceptionCauses.unwrapped(failure));
-            });
+        .thenApply(state -> {
+          if (state.instances().stream().allMatch(it -> it.ownership().shares().isEmpty())) {
+            throw new CompletionException(ExceptionCauses.unwrapped(failure));
+          }
+          return Optional.of(ExceptionCauses.unwrapped(failure));
+        });
   }
 
   /**
@@ -528,16 +525,15 @@ final class ProjectionRun<O, E> {
    */
   private CompletionStage<Done> recordLoss() {
     return gaps.recordMissed()
-        .exceptionallyCompose(
-            failure -> {
-              if (!FeedReader.isOutage(ExceptionCauses.unwrapped(failure))) {
-                return CompletableFuture.failedStage(failure);
-              }
-              var elapsed = new CompletableFuture<Done>();
-              SchedulerTimers.once(
-                  system.scheduler(), LOSS_RETRY, () -> elapsed.complete(Done.done()), executor);
-              return elapsed.thenCompose(done -> recordLoss());
-            });
+        .exceptionallyCompose(failure -> {
+          if (!FeedReader.isOutage(ExceptionCauses.unwrapped(failure))) {
+            return CompletableFuture.failedStage(failure);
+          }
+          var elapsed = new CompletableFuture<Done>();
+          SchedulerTimers.once(
+              system.scheduler(), LOSS_RETRY, () -> elapsed.complete(Done.done()), executor);
+          return elapsed.thenCompose(done -> recordLoss());
+        });
   }
 
   private CompletionStage<Done> end(CompletionStage<?> opened, @Nullable Throwable streamFailure) {
@@ -623,15 +619,14 @@ final class ProjectionRun<O, E> {
   <T> Flow<T, T, NotUsed> untilStopped() {
     return Flow.<T>create()
         .viaMat(KillSwitches.single(), Keep.right())
-        .watchTermination(
-            (stream, ended) -> {
-              streams.add(stream);
-              ended.whenCompleteAsync((done, cause) -> streams.remove(stream), Runnable::run);
-              if (isStopping()) {
-                stream.shutdown();
-              }
-              return NotUsed.getInstance();
-            });
+        .watchTermination((stream, ended) -> {
+          streams.add(stream);
+          ended.whenCompleteAsync((done, cause) -> streams.remove(stream), Runnable::run);
+          if (isStopping()) {
+            stream.shutdown();
+          }
+          return NotUsed.getInstance();
+        });
   }
 
   /**
@@ -827,11 +822,10 @@ final class ProjectionRun<O, E> {
         .recoverWithRetries(
             1,
             new PFBuilder<Throwable, Graph<SourceShape<T>, NotUsed>>()
-                .matchAny(
-                    cause -> {
-                      runState.fail(ExceptionCauses.unwrapped(cause));
-                      return Source.empty();
-                    })
+                .matchAny(cause -> {
+                  runState.fail(ExceptionCauses.unwrapped(cause));
+                  return Source.empty();
+                })
                 .build());
   }
 
@@ -840,12 +834,11 @@ final class ProjectionRun<O, E> {
    * fails. This is for work that happens outside the stream, but on which the run's commits depend.
    */
   <T> CompletionStage<T> failingRun(CompletionStage<T> work) {
-    return work.whenComplete(
-        (result, cause) -> {
-          if (cause != null) {
-            runState.fail(ExceptionCauses.unwrapped(cause));
-            stop();
-          }
-        });
+    return work.whenComplete((result, cause) -> {
+      if (cause != null) {
+        runState.fail(ExceptionCauses.unwrapped(cause));
+        stop();
+      }
+    });
   }
 }

@@ -85,8 +85,7 @@ final class RunStarts {
               .thenCompose(done -> gaps.fixStart(source, beginning, readers::currentOffset))
               .thenAccept(start -> known.put(source, start));
     }
-    return fixed.thenApply(
-        done ->
-            query.stream().collect(Collectors.toMap(it -> it, it -> known.get(it.inAllSlices()))));
+    return fixed.thenApply(done ->
+        query.stream().collect(Collectors.toMap(it -> it, it -> known.get(it.inAllSlices()))));
   }
 }

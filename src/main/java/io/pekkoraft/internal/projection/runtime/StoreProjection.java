@@ -129,9 +129,8 @@ public final class StoreProjection<O, E>
     var run =
         stored
             .state(Optional.of(id.key()))
-            .thenApply(
-                state ->
-                    new ProjectionRun<>(system, this, stored, state, event -> {}).stream(true));
+            .thenApply(state ->
+                new ProjectionRun<>(system, this, stored, state, event -> {}).stream(true));
     return Source.completionStageSource(run)
         .addAttributes(ProjectionRun.ownDispatcher())
         .mapMaterializedValue(ended -> PluginStore.toScala(ended.thenCompose(it -> it)))

@@ -233,18 +233,17 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
       var before = steps.size();
       return recovery
           .apply(first, this::commitSome)
-          .thenCompose(
-              skip -> {
-                if (skip.isEmpty()) {
-                  var isRestSmall = steps.size() < before - steps.size();
-                  return isRestSmall && waitingBatches.get() > 0
-                      ? CompletableFuture.completedStage(Done.done())
-                      : commitAll();
-                }
-                var skipped = steps.remove(0).envelopes;
-                run.skips.addEach(skipped, skip.get());
-                return run.saveAfter(skipped).thenCompose(done -> commitAll());
-              });
+          .thenCompose(skip -> {
+            if (skip.isEmpty()) {
+              var isRestSmall = steps.size() < before - steps.size();
+              return isRestSmall && waitingBatches.get() > 0
+                  ? CompletableFuture.completedStage(Done.done())
+                  : commitAll();
+            }
+            var skipped = steps.remove(0).envelopes;
+            run.skips.addEach(skipped, skip.get());
+            return run.saveAfter(skipped).thenCompose(done -> commitAll());
+          });
     }
 
     /**
@@ -258,20 +257,19 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
               steps,
               count -> offsetsAfter(steps.subList(0, count)),
               count -> skipsBefore(steps.subList(0, count)))
-          .thenApply(
-              result -> {
-                var committed = steps.subList(0, result.steps());
-                result.offsets().forEach(run.offsets::put);
-                run.skips.stored(result.skips());
-                var envelopes = envelopesOf(committed).toList();
-                run.committed(envelopes);
-                for (var received : envelopes) {
-                  run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
-                  run.tell(observer -> observer.offsetProgress(run.id, received.envelope()));
-                }
-                committed.clear();
-                return result.failure();
-              });
+          .thenApply(result -> {
+            var committed = steps.subList(0, result.steps());
+            result.offsets().forEach(run.offsets::put);
+            run.skips.stored(result.skips());
+            var envelopes = envelopesOf(committed).toList();
+            run.committed(envelopes);
+            for (var received : envelopes) {
+              run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
+              run.tell(observer -> observer.offsetProgress(run.id, received.envelope()));
+            }
+            committed.clear();
+            return result.failure();
+          });
     }
 
     List<StoredOffset> offsetsAfter(List<Indivisible> some) {
@@ -312,19 +310,17 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     CompletionStage<Done> backfill(CompletableFuture<Done> ended) {
       writer
           .backfillSome()
-          .thenAccept(
-              goesOn -> {
-                if (goesOn && !run.isStopping()) {
-                  backfill(ended);
-                } else {
-                  ended.complete(Done.done());
-                }
-              })
-          .exceptionally(
-              failure -> {
-                ended.completeExceptionally(failure);
-                return null;
-              });
+          .thenAccept(goesOn -> {
+            if (goesOn && !run.isStopping()) {
+              backfill(ended);
+            } else {
+              ended.complete(Done.done());
+            }
+          })
+          .exceptionally(failure -> {
+            ended.completeExceptionally(failure);
+            return null;
+          });
       return ended;
     }
   }

@@ -103,10 +103,9 @@ public final class RebuildRules {
   public static boolean hasForeignSource(ProjectionState state) {
     return state.offsets().stream()
         .filter(offset -> offset.value().isPresent())
-        .anyMatch(
-            offset ->
-                offset.isOfPartition()
-                    || state.instance(offset.key()).map(it -> it.sources().isEmpty()).orElse(true));
+        .anyMatch(offset ->
+            offset.isOfPartition()
+                || state.instance(offset.key()).map(it -> it.sources().isEmpty()).orElse(true));
   }
 
   private static List<Feed> feedsOf(ProjectionState state) {

@@ -82,10 +82,9 @@ public record RowRange(
     return !RowKeys.hasSeveralValues(index)
         || indexKeys.stream()
             .map(indexKey -> positionOf(indexKey, rowKey))
-            .noneMatch(
-                other ->
-                    compare(other, position) < 0
-                        && other.compareTo(from) >= 0
-                        && other.compareTo(to) < 0);
+            .noneMatch(other ->
+                compare(other, position) < 0
+                    && other.compareTo(from) >= 0
+                    && other.compareTo(to) < 0);
   }
 }

@@ -275,13 +275,12 @@ public final class SliceHandover {
 
   private long offsetOf(Instance instance) {
     return SourcePositions.numberOf(state.offsetOf(instance.key()))
-        .orElseThrow(
-            () ->
-                refusal(
-                    "the offset of instance "
-                        + instance.key()
-                        + " is not a Sequence offset of this event store. Set such an offset with"
-                        + " `pekko-raft ctl set-offset`"));
+        .orElseThrow(() ->
+            refusal(
+                "the offset of instance "
+                    + instance.key()
+                    + " is not a Sequence offset of this event store. Set such an offset with"
+                    + " `pekko-raft ctl set-offset`"));
   }
 
   /**

@@ -83,10 +83,9 @@ public final class SourceStarts {
   private static boolean isUnread(ProjectionState state, Feed feed) {
     return Stream.concat(
             SourcePositions.of(state).stream(), SourcePositions.ofGivenUp(state).stream())
-        .filter(
-            it ->
-                it.feed().inAllSlices().equals(feed.inAllSlices())
-                    || it.feed().kind() == Feed.Kind.ALL_EVENTS)
+        .filter(it ->
+            it.feed().inAllSlices().equals(feed.inAllSlices())
+                || it.feed().kind() == Feed.Kind.ALL_EVENTS)
         .allMatch(it -> it.offset().equals(OptionalLong.of(0)));
   }
 

@@ -137,12 +137,11 @@ public sealed interface WaitGoal {
       var slice = Slices.sliceOf(persistenceId);
       return all.stream()
           .filter(it -> it.feed().contains(slice) && mayHaveEventsOfEntity(it.feed()))
-          .map(
-              it ->
-                  new Position(
-                      new Feed(it.feed().kind(), it.feed().name(), slice, slice),
-                      it.instance(),
-                      it.offset()))
+          .map(it ->
+              new Position(
+                  new Feed(it.feed().kind(), it.feed().name(), slice, slice),
+                  it.instance(),
+                  it.offset()))
           .toList();
     }
 
@@ -204,10 +203,9 @@ public sealed interface WaitGoal {
      */
     public List<Position> givenUpParts(ProjectionState state) {
       return openParts(SourcePositions.ofGivenUp(state)).stream()
-          .filter(
-              it ->
-                  partsOf(SourcePositions.of(state)).stream()
-                      .noneMatch(read -> read.feed().equals(it.feed())))
+          .filter(it ->
+              partsOf(SourcePositions.of(state)).stream()
+                  .noneMatch(read -> read.feed().equals(it.feed())))
           .toList();
     }
 

@@ -100,34 +100,29 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   public CompletionStage<Done> admit(
       ProjectionState begunIn, String key, Feed feed, Beginning beginning) {
     return read(/* mayBeStale= */ false)
-        .thenCompose(
-            state ->
-                state
-                    .filter(it -> isBeginning(it, feed))
-                    .map(it -> admitBeginning(begunIn, it, key, feed, beginning))
-                    .orElse(completedStage(Done.done())));
+        .thenCompose(state ->
+            state
+                .filter(it -> isBeginning(it, feed))
+                .map(it -> admitBeginning(begunIn, it, key, feed, beginning))
+                .orElse(completedStage(Done.done())));
   }
 
   private CompletionStage<Done> admitBeginning(
       ProjectionState begunIn, ProjectionState state, String key, Feed feed, Beginning beginning) {
     var gap = state.gap();
     return objection(begunIn, state, key, feed, beginning, gap.acceptedTo())
-        .thenCompose(
-            objection -> {
-              if (objection.isEmpty()) {
-                return completedStage(Done.done());
-              } else if (beginning.acceptsGap()) {
-                return accept();
-              } else if (!gap.hasUnusedConsent()) {
-                return reject(state, key, feed, objection.get());
-              }
-              return objection(begunIn, state, key, feed, beginning, gap.consentTo())
-                  .thenCompose(
-                      remaining ->
-                          remaining.isPresent()
-                              ? reject(state, key, feed, remaining.get())
-                              : useConsent());
-            });
+        .thenCompose(objection -> {
+          if (objection.isEmpty()) {
+            return completedStage(Done.done());
+          } else if (beginning.acceptsGap()) {
+            return accept();
+          } else if (!gap.hasUnusedConsent()) {
+            return reject(state, key, feed, objection.get());
+          }
+          return objection(begunIn, state, key, feed, beginning, gap.consentTo())
+              .thenCompose(remaining ->
+                  remaining.isPresent() ? reject(state, key, feed, remaining.get()) : useConsent());
+        });
   }
 
   /**
@@ -162,21 +157,19 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   public CompletionStage<Long> fixStart(
       Feed source, Beginning beginning, Supplier<CompletionStage<Long>> end) {
     return read(/* mayBeStale= */ false)
-        .thenCompose(
-            state -> {
-              // If the build no longer exists, for example because the projection was dropped, any
-              // start offset will do, because the store rejects all commits to that build.
-              long start =
-                  state.map(it -> SourceStarts.of(it, source)).orElse(SourceStarts.BEGINNING);
-              if (start != SourceStarts.PENDING) {
-                return completedStage(start);
-              }
-              var offset =
-                  beginning.isFromScratch() ? end.get() : completedStage(SourceStarts.BEGINNING);
-              return offset
-                  .thenCompose(it -> tryToFixStart(source, it, beginning))
-                  .thenCompose(done -> fixStart(source, beginning, end));
-            });
+        .thenCompose(state -> {
+          // If the build no longer exists, for example because the projection was dropped, any
+          // start offset will do, because the store rejects all commits to that build.
+          long start = state.map(it -> SourceStarts.of(it, source)).orElse(SourceStarts.BEGINNING);
+          if (start != SourceStarts.PENDING) {
+            return completedStage(start);
+          }
+          var offset =
+              beginning.isFromScratch() ? end.get() : completedStage(SourceStarts.BEGINNING);
+          return offset
+              .thenCompose(it -> tryToFixStart(source, it, beginning))
+              .thenCompose(done -> fixStart(source, beginning, end));
+        });
   }
 
   /**
@@ -198,24 +191,23 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
    */
   private CompletionStage<Done> tryToFixStart(Feed source, long end, Beginning beginning) {
     return read(/* mayBeStale= */ false)
-        .thenCompose(
-            state -> {
-              if (state.isEmpty() || state.get().gap().startOf(source).isPresent()) {
-                return completedStage(Done.done());
-              }
-              var first = SourceStarts.firstOfOtherTags(state.get(), source);
-              var isFirst = first == SourceStarts.PENDING || !beginning.isFromScratch();
-              var start = isFirst ? end : Math.max(first, end);
-              var others = SourceStarts.otherTags(state.get(), source);
-              var checked =
-                  start > first
-                      ? recordSharedRemoval(source, others, first, start, beginning)
-                      : completedStage(Done.done());
-              var request =
-                  new FixStart(
-                      stored.name(), buildNumber, new ProjectionGap.Start(source, start), first);
-              return checked.thenCompose(done -> stored.write(request));
-            });
+        .thenCompose(state -> {
+          if (state.isEmpty() || state.get().gap().startOf(source).isPresent()) {
+            return completedStage(Done.done());
+          }
+          var first = SourceStarts.firstOfOtherTags(state.get(), source);
+          var isFirst = first == SourceStarts.PENDING || !beginning.isFromScratch();
+          var start = isFirst ? end : Math.max(first, end);
+          var others = SourceStarts.otherTags(state.get(), source);
+          var checked =
+              start > first
+                  ? recordSharedRemoval(source, others, first, start, beginning)
+                  : completedStage(Done.done());
+          var request =
+              new FixStart(
+                  stored.name(), buildNumber, new ProjectionGap.Start(source, start), first);
+          return checked.thenCompose(done -> stored.write(request));
+        });
   }
 
   private CompletionStage<Done> recordSharedRemoval(
@@ -224,13 +216,12 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
         .client()
         .askAllGroups(
             slice -> new FindSharedRemoval(slice, tag, otherTags, after, upTo), stored.timeout())
-        .thenCompose(
-            isShared -> {
-              if (!isShared.contains(true)) {
-                return completedStage(Done.done());
-              }
-              return beginning.acceptsGap() ? accept() : recordMissed();
-            });
+        .thenCompose(isShared -> {
+          if (!isShared.contains(true)) {
+            return completedStage(Done.done());
+          }
+          return beginning.acceptsGap() ? accept() : recordMissed();
+        });
   }
 
   private CompletionStage<Done> useConsent() {
@@ -344,11 +335,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
     return stored
         .client()
         .findBacklog(positions, SourceBacklog.NOW, mayBeStale, stored.timeout())
-        .thenCompose(
-            backlog ->
-                backlog.isEmpty()
-                    ? lastSwept(needed, mayBeStale).thenApply(swept -> !swept.isEmpty())
-                    : completedStage(true));
+        .thenCompose(backlog ->
+            backlog.isEmpty()
+                ? lastSwept(needed, mayBeStale).thenApply(swept -> !swept.isEmpty())
+                : completedStage(true));
   }
 
   /** Records that the build accepts the loss of all events that have been swept so far. */
@@ -383,22 +373,20 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
                 ? OptionalLong.of(it.offset().orElse(start))
                 : OptionalLong.empty();
     return read(/* mayBeStale= */ false)
-        .thenCompose(
-            state -> {
-              if (state.isEmpty() || state.get().gap().isMissed()) {
-                return completedStage(Done.done());
-              }
-              return isBehindSweep(state.get(), ifOwn, /* mayBeStale= */ false)
-                  .thenCompose(
-                      isNew -> {
-                        if (!isNew) {
-                          return completedStage(Done.done());
-                        }
-                        return state.get().gap().hasUnusedConsent()
-                            ? useConsent().thenCompose(done -> record(key, start))
-                            : recordMissed();
-                      });
-            });
+        .thenCompose(state -> {
+          if (state.isEmpty() || state.get().gap().isMissed()) {
+            return completedStage(Done.done());
+          }
+          return isBehindSweep(state.get(), ifOwn, /* mayBeStale= */ false)
+              .thenCompose(isNew -> {
+                if (!isNew) {
+                  return completedStage(Done.done());
+                }
+                return state.get().gap().hasUnusedConsent()
+                    ? useConsent().thenCompose(done -> record(key, start))
+                    : recordMissed();
+              });
+        });
   }
 
   /** Records permanently that the build has missed events. */
@@ -449,13 +437,11 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
       return completedStage(true);
     }
     return lastSwept(neededBy(before, offsetOf), mayBeStale)
-        .thenCompose(
-            swept ->
-                swept.isEmpty()
-                    ? completedStage(false)
-                    : read(mayBeStale)
-                        .thenApply(
-                            now -> now.filter(it -> lacksAny(it, offsetOf, swept)).isPresent()));
+        .thenCompose(swept ->
+            swept.isEmpty()
+                ? completedStage(false)
+                : read(mayBeStale)
+                    .thenApply(now -> now.filter(it -> lacksAny(it, offsetOf, swept)).isPresent()));
   }
 
   private static boolean lacksAny(

@@ -47,21 +47,20 @@ public record InstanceRun(
     return stored
         .write(new Commit(stored.name(), buildNumber, offsets, transaction, skips))
         .exceptionallyCompose(InstanceRun::tooLargeAsOutcome)
-        .thenApply(
-            outcome -> {
-              if (outcome == Outcome.INTERRUPTED) {
-                throw new Interrupted();
-              } else if (outcome == Outcome.OFFSET_MOVED) {
-                throw new IllegalStateException(
-                    "Another instance has moved the offset, so this one continues from there. If"
-                        + " that repeats, check that each ProjectionId runs only once in the"
-                        + " cluster.");
-              } else if (outcome == Outcome.TOO_LARGE && transaction.isEmpty()) {
-                throw new IllegalArgumentException(
-                    "The offset is too large for pekko-raft.proposals.max-command-size.");
-              }
-              return outcome;
-            });
+        .thenApply(outcome -> {
+          if (outcome == Outcome.INTERRUPTED) {
+            throw new Interrupted();
+          } else if (outcome == Outcome.OFFSET_MOVED) {
+            throw new IllegalStateException(
+                "Another instance has moved the offset, so this one continues from there. If"
+                    + " that repeats, check that each ProjectionId runs only once in the"
+                    + " cluster.");
+          } else if (outcome == Outcome.TOO_LARGE && transaction.isEmpty()) {
+            throw new IllegalArgumentException(
+                "The offset is too large for pekko-raft.proposals.max-command-size.");
+          }
+          return outcome;
+        });
   }
 
   /**

@@ -198,22 +198,20 @@ final class LoadedRows {
     var first = wanted.keySet().stream().limit(MAX_SCANS).toList();
     var scans =
         first.stream()
-            .map(
-                it ->
-                    new Scan(it.rest.orElseThrow(), it.detail, wanted.get(it) - it.matches.size()))
+            .map(it ->
+                new Scan(it.rest.orElseThrow(), it.detail, wanted.get(it) - it.matches.size()))
             .toList();
     return source
         .read(new ScanRows(run.stored().name(), run.buildNumber(), scans))
-        .handle(
-            (pages, failure) -> {
-              if (ExceptionCauses.unwrapped(failure) instanceof SequenceConflict refusal) {
-                throw new IndexIncomplete(refusal.getMessage());
-              } else if (failure != null) {
-                throw new CompletionException(ExceptionCauses.unwrapped(failure));
-              }
-              return () ->
-                  IntStream.range(0, pages.size()).forEach(at -> add(first.get(at), pages.get(at)));
-            });
+        .handle((pages, failure) -> {
+          if (ExceptionCauses.unwrapped(failure) instanceof SequenceConflict refusal) {
+            throw new IndexIncomplete(refusal.getMessage());
+          } else if (failure != null) {
+            throw new CompletionException(ExceptionCauses.unwrapped(failure));
+          }
+          return () ->
+              IntStream.range(0, pages.size()).forEach(at -> add(first.get(at), pages.get(at)));
+        });
   }
 
   private void add(Range range, RowPage page) {

@@ -130,14 +130,13 @@ public record OffsetMove(
         .first(Offset.sequence(from))
         .thenAccept(next -> requirePassesAnEvent(from, offset, next))
         .thenCompose(done -> endOfStore())
-        .thenCompose(
-            end -> {
-              if (offset > end) {
-                throw new IllegalArgumentException(
-                    "Offset " + offset + " is beyond the end of the store, which is " + end + ".");
-              }
-              return commit(offset);
-            });
+        .thenCompose(end -> {
+          if (offset > end) {
+            throw new IllegalArgumentException(
+                "Offset " + offset + " is beyond the end of the store, which is " + end + ".");
+          }
+          return commit(offset);
+        });
   }
 
   /**
@@ -178,18 +177,17 @@ public record OffsetMove(
     var buildNumber = state.header().buildNumber();
     return stored
         .write(new Commit(state.name(), buildNumber, offsets, Optional.empty(), List.of(move)))
-        .thenApply(
-            outcome -> {
-              if (outcome == Outcome.TOO_LARGE) {
-                throw new IllegalArgumentException(
-                    "The offset is too large for pekko-raft.proposals.max-command-size.");
-              } else if (outcome != Outcome.COMMITTED) {
-                throw new IllegalStateException(
-                    "The offset is not set, because projection "
-                        + state.name()
-                        + " has changed meanwhile. Look at its status, and try again.");
-              }
-              return Done.done();
-            });
+        .thenApply(outcome -> {
+          if (outcome == Outcome.TOO_LARGE) {
+            throw new IllegalArgumentException(
+                "The offset is too large for pekko-raft.proposals.max-command-size.");
+          } else if (outcome != Outcome.COMMITTED) {
+            throw new IllegalStateException(
+                "The offset is not set, because projection "
+                    + state.name()
+                    + " has changed meanwhile. Look at its status, and try again.");
+          }
+          return Done.done();
+        });
   }
 }

@@ -89,15 +89,12 @@ public record RebuildSwitchover(
   public CompletionStage<Done> attempt(String instance) {
     return stored
         .state(Optional.empty())
-        .thenCompose(
-            state -> {
-              if (!hasThisRebuild(state)) {
-                return completedStage(Done.done());
-              }
-              return state.header().isFrozen()
-                  ? switchOrThaw(state)
-                  : freezeIfClose(state, instance);
-            });
+        .thenCompose(state -> {
+          if (!hasThisRebuild(state)) {
+            return completedStage(Done.done());
+          }
+          return state.header().isFrozen() ? switchOrThaw(state) : freezeIfClose(state, instance);
+        });
   }
 
   private CompletionStage<Done> freezeIfClose(ProjectionState state, String instance) {
@@ -105,11 +102,10 @@ public record RebuildSwitchover(
       return completedStage(Done.done());
     }
     return hasAllEvents(state, PAUSES_BEFORE_FREEZE)
-        .thenCompose(
-            isClose ->
-                isClose
-                    ? take(Step.FREEZE, state).thenCompose(header -> attempt(instance))
-                    : completedStage(Done.done()));
+        .thenCompose(isClose ->
+            isClose
+                ? take(Step.FREEZE, state).thenCompose(header -> attempt(instance))
+                : completedStage(Done.done()));
   }
 
   /**
@@ -126,25 +122,22 @@ public record RebuildSwitchover(
    */
   private CompletionStage<Done> switchOrThaw(ProjectionState frozen) {
     return hasAllEvents(frozen, PAUSES_WHILE_FROZEN)
-        .exceptionally(
-            failure -> {
-              LOG.debug("The backlog of the rebuild of {} is unknown.", stored.name(), failure);
-              return false;
-            })
+        .exceptionally(failure -> {
+          LOG.debug("The backlog of the rebuild of {} is unknown.", stored.name(), failure);
+          return false;
+        })
         .thenCompose(hasCaughtUp -> hasCaughtUp ? switchReaders(frozen) : thaw(frozen));
   }
 
   private CompletionStage<Done> switchReaders(ProjectionState frozen) {
     return take(Step.SWITCH, frozen)
-        .thenApply(
-            header -> {
-              if (header.buildNumber() == buildNumber) {
-                LOG.info(
-                    "The rebuild of view {} is complete, and readers now see its rows.",
-                    stored.name());
-              }
-              return Done.done();
-            });
+        .thenApply(header -> {
+          if (header.buildNumber() == buildNumber) {
+            LOG.info(
+                "The rebuild of view {} is complete, and readers now see its rows.", stored.name());
+          }
+          return Done.done();
+        });
   }
 
   private CompletionStage<Done> thaw(ProjectionState frozen) {
@@ -152,19 +145,18 @@ public record RebuildSwitchover(
       return completedStage(Done.done());
     }
     return take(Step.THAW, frozen)
-        .thenApply(
-            header -> {
-              if (header.rebuild().thaws() > frozen.header().rebuild().thaws()) {
-                LOG.warn(
-                    "The switch of view {} to its rebuild was abandoned, because the rebuild did"
-                        + " not catch up. The projection resumes updating the old rows, and the"
-                        + " switch will be retried. `pekko-raft ctl projections {}` shows the"
-                        + " rebuild's instances.",
-                    stored.name(),
-                    stored.name());
-              }
-              return Done.done();
-            });
+        .thenApply(header -> {
+          if (header.rebuild().thaws() > frozen.header().rebuild().thaws()) {
+            LOG.warn(
+                "The switch of view {} to its rebuild was abandoned, because the rebuild did"
+                    + " not catch up. The projection resumes updating the old rows, and the"
+                    + " switch will be retried. `pekko-raft ctl projections {}` shows the"
+                    + " rebuild's instances.",
+                stored.name(),
+                stored.name());
+          }
+          return Done.done();
+        });
   }
 
   private CompletionStage<Header> take(Step step, ProjectionState basedOn) {
@@ -188,12 +180,10 @@ public record RebuildSwitchover(
     // not show the loss yet.
     var gaps = new GapDetector(stored, buildNumber);
     return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
-        .thenCompose(
-            hasNoBacklog ->
-                hasNoBacklog
-                    ? gaps.lacksSweptEvents(state.rebuilding().orElseThrow())
-                        .thenApply(lacks -> !lacks)
-                    : completedStage(false));
+        .thenCompose(hasNoBacklog ->
+            hasNoBacklog
+                ? gaps.lacksSweptEvents(state.rebuilding().orElseThrow()).thenApply(lacks -> !lacks)
+                : completedStage(false));
   }
 
   private boolean hasThisRebuild(ProjectionState state) {
@@ -229,22 +219,20 @@ public record RebuildSwitchover(
     return stored
         .client()
         .findBacklog(positions, upTo, /* mayBeStale= */ false, stored.timeout())
-        .thenCompose(
-            backlog -> {
-              if (backlog.isEmpty() || pauses == 0) {
-                return completedStage(backlog.isEmpty());
-              }
-              var behind = backlog.waiting().stream().map(it -> it.position().feed()).toList();
-              var target = upTo == SourceBacklog.NOW ? backlog.end() : upTo;
-              return pause
-                  .get()
-                  .thenCompose(done -> stored.state(Optional.empty()))
-                  .thenCompose(
-                      state ->
-                          isReady(state)
-                              ? catchesUp(within(behind, positionsIn(state)), target, pauses - 1)
-                              : completedStage(false));
-            });
+        .thenCompose(backlog -> {
+          if (backlog.isEmpty() || pauses == 0) {
+            return completedStage(backlog.isEmpty());
+          }
+          var behind = backlog.waiting().stream().map(it -> it.position().feed()).toList();
+          var target = upTo == SourceBacklog.NOW ? backlog.end() : upTo;
+          return pause
+              .get()
+              .thenCompose(done -> stored.state(Optional.empty()))
+              .thenCompose(state ->
+                  isReady(state)
+                      ? catchesUp(within(behind, positionsIn(state)), target, pauses - 1)
+                      : completedStage(false));
+        });
   }
 
   private static List<Position> within(List<Feed> feeds, List<Position> positions) {

@@ -58,19 +58,17 @@ final class RowSource {
         .client()
         .readLocalReplica(
             request, replica -> LocalReadRule.answer(request, lastCommit.get(), replica))
-        .thenCompose(
-            local ->
-                local.isPresent()
-                    ? CompletableFuture.completedStage(local)
-                    : readAtLeaderWithoutQuorum(request))
-        .thenCompose(
-            local -> {
-              if (local.isEmpty()) {
-                return run.stored().read(request);
-              }
-              mayBeOutdated = true;
-              return CompletableFuture.completedStage(local.get());
-            });
+        .thenCompose(local ->
+            local.isPresent()
+                ? CompletableFuture.completedStage(local)
+                : readAtLeaderWithoutQuorum(request))
+        .thenCompose(local -> {
+          if (local.isEmpty()) {
+            return run.stored().read(request);
+          }
+          mayBeOutdated = true;
+          return CompletableFuture.completedStage(local.get());
+        });
   }
 
   /**

@@ -89,12 +89,11 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   private static <R> CompletionStage<R> forReader(CompletionStage<R> read) {
-    return read.exceptionallyCompose(
-        failure ->
-            CompletableFuture.failedStage(
-                ExceptionCauses.unwrapped(failure) instanceof SequenceConflict incomplete
-                    ? new IllegalStateException(incomplete.getMessage())
-                    : failure));
+    return read.exceptionallyCompose(failure ->
+        CompletableFuture.failedStage(
+            ExceptionCauses.unwrapped(failure) instanceof SequenceConflict incomplete
+                ? new IllegalStateException(incomplete.getMessage())
+                : failure));
   }
 
   /**
@@ -107,17 +106,16 @@ public record StoredProjection(String name, EventClient client, Duration timeout
     var scans = List.of(new Scan(cursor.range(), detail, limit));
     return forReader(read(new ScanRows(name, ProjectionRequests.SERVED, scans)))
         .thenApply(pages -> pages.get(0))
-        .thenApply(
-            page -> {
-              var clearedIn = page.source().clearedIn();
-              if (clearedIn != cursor.clearedIn().orElse(clearedIn)) {
-                throw new IllegalStateException(
-                    "View "
-                        + name
-                        + " was dropped during the query. Restart the query from the beginning.");
-              }
-              return page;
-            });
+        .thenApply(page -> {
+          var clearedIn = page.source().clearedIn();
+          if (clearedIn != cursor.clearedIn().orElse(clearedIn)) {
+            throw new IllegalStateException(
+                "View "
+                    + name
+                    + " was dropped during the query. Restart the query from the beginning.");
+          }
+          return page;
+        });
   }
 
   /**
@@ -130,10 +128,9 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   public CompletionStage<Done> setPaused(Optional<String> key, boolean isPaused) {
     return state(key)
         .thenCompose(state -> write(new SetPaused(name, key, isPaused, state.pauseOf(key).at())))
-        .thenCompose(
-            result ->
-                result == isPaused
-                    ? CompletableFuture.completedStage(Done.done())
-                    : setPaused(key, isPaused));
+        .thenCompose(result ->
+            result == isPaused
+                ? CompletableFuture.completedStage(Done.done())
+                : setPaused(key, isPaused));
   }
 }

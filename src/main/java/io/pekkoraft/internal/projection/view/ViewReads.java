@@ -140,16 +140,15 @@ public final class ViewReads<R> {
           "getAll takes at most " + MAX_ROWS + " keys, but has got " + distinct.size() + ".");
     }
     return whole(rows, parts -> readAll(parts, storedKeys), 1)
-        .thenApply(
-            parts -> {
-              var found = new LinkedHashMap<K, R>();
-              var key = distinct.iterator();
-              for (var row : parts.rows) {
-                var own = key.next();
-                row.value().ifPresent(value -> found.put(own, rows.decode(row.key(), value)));
-              }
-              return found;
-            });
+        .thenApply(parts -> {
+          var found = new LinkedHashMap<K, R>();
+          var key = distinct.iterator();
+          for (var row : parts.rows) {
+            var own = key.next();
+            row.value().ifPresent(value -> found.put(own, rows.decode(row.key(), value)));
+          }
+          return found;
+        });
   }
 
   private CompletionStage<Parts> readAll(Parts parts, List<String> keys) {
@@ -179,10 +178,8 @@ public final class ViewReads<R> {
     }
     var rows = codec.of(query.parts().table());
     return whole(rows, parts -> scan(parts, RowCursor.of(query), Detail.VALUES, limit), 1)
-        .thenApply(
-            parts ->
-                result.apply(
-                    parts.rows.stream().map(it -> decode(rows, it)).toList(), parts.token));
+        .thenApply(parts ->
+            result.apply(parts.rows.stream().map(it -> decode(rows, it)).toList(), parts.token));
   }
 
   public CompletionStage<Long> count(ViewQuery<?, ?> query) {
@@ -194,15 +191,14 @@ public final class ViewReads<R> {
   private CompletionStage<Parts> scan(Parts parts, RowCursor cursor, Detail detail, long limit) {
     return stored
         .scan(cursor, detail, (int) Math.min(MAX_COUNT_OF_PART, limit - parts.count))
-        .thenCompose(
-            part -> {
-              var rest = cursor.after(part);
-              if (parts.add(part).count < limit && rest.isPresent()) {
-                return scan(parts, rest.get(), detail, limit);
-              }
-              parts.token = cursor.tokenAfter(part);
-              return CompletableFuture.completedStage(parts);
-            });
+        .thenCompose(part -> {
+          var rest = cursor.after(part);
+          if (parts.add(part).count < limit && rest.isPresent()) {
+            return scan(parts, rest.get(), detail, limit);
+          }
+          parts.token = cursor.tokenAfter(part);
+          return CompletableFuture.completedStage(parts);
+        });
   }
 
   /** Accumulates the responses of the event store that together make up one result. */
@@ -248,21 +244,19 @@ public final class ViewReads<R> {
     return codec
         .values
         .forCaller(CompletableFuture.completedStage(new Parts(rows)).thenCompose(read))
-        .thenCompose(
-            parts ->
-                parts.isTorn
-                    ? whole(rows, read, attempt + 1)
-                    : CompletableFuture.completedStage(parts));
+        .thenCompose(parts ->
+            parts.isTorn
+                ? whole(rows, read, attempt + 1)
+                : CompletableFuture.completedStage(parts));
   }
 
   public <T> Source<ViewRow<T>, NotUsed> stream(ViewQuery<T, ?> query) {
     var rows = codec.of(query.parts().table());
     return Source.single(query)
-        .flatMapConcat(
-            it ->
-                Source.unfoldAsync(
-                    Optional.of(RowCursor.of(it)),
-                    rest -> CompletionStages.mapIfPresent(rest, cursor -> part(rows, cursor))))
+        .flatMapConcat(it ->
+            Source.unfoldAsync(
+                Optional.of(RowCursor.of(it)),
+                rest -> CompletionStages.mapIfPresent(rest, cursor -> part(rows, cursor))))
         .mapConcat(part -> part)
         .map(row -> decode(rows, row));
   }

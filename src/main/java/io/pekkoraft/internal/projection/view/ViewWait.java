@@ -142,24 +142,23 @@ final class ViewWait {
     stored
         .client()
         .ask(request, stored.timeout().plus(hold))
-        .whenComplete(
-            (reply, failure) -> {
-              var cause = ExceptionCauses.unwrapped(failure);
-              if (failure == null) {
-                failing(completedStage(reply).thenCompose(this::onReply));
-              } else if (cause instanceof SequenceConflict tooMany) {
-                result.completeExceptionally(new Overloaded(tooMany.getMessage() + advice()));
-              } else if (FeedReader.isOutage(cause)
-                  && nanoTime.getAsLong() - sentAt >= hold.toNanos()) {
-                // Retry the request. After a leader change, the new leader holds the request for
-                // the full hold time again, so the request can time out even though the event store
-                // is available.
-                obstacle = Optional.of(cause.getMessage());
-                askLeader(goal, entries);
-              } else {
-                result.completeExceptionally(cause);
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          var cause = ExceptionCauses.unwrapped(failure);
+          if (failure == null) {
+            failing(completedStage(reply).thenCompose(this::onReply));
+          } else if (cause instanceof SequenceConflict tooMany) {
+            result.completeExceptionally(new Overloaded(tooMany.getMessage() + advice()));
+          } else if (FeedReader.isOutage(cause)
+              && nanoTime.getAsLong() - sentAt >= hold.toNanos()) {
+            // Retry the request. After a leader change, the new leader holds the request for
+            // the full hold time again, so the request can time out even though the event store
+            // is available.
+            obstacle = Optional.of(cause.getMessage());
+            askLeader(goal, entries);
+          } else {
+            result.completeExceptionally(cause);
+          }
+        });
   }
 
   private CompletionStage<?> onReply(WaitReply reply) {
@@ -194,16 +193,15 @@ final class ViewWait {
     return stored
         .client()
         .findBacklog(open, goal.upTo(), /* mayBeStale= */ false, stored.timeout())
-        .thenCompose(
-            backlog -> {
-              if (backlog.isEmpty()) {
-                return finish(goal, state, hasSkipped);
-              }
-              askLeader(
-                  goal instanceof WaitGoal.Current all ? all.endingAt(backlog.end()) : goal,
-                  backlog.waiting());
-              return completedStage(null);
-            });
+        .thenCompose(backlog -> {
+          if (backlog.isEmpty()) {
+            return finish(goal, state, hasSkipped);
+          }
+          askLeader(
+              goal instanceof WaitGoal.Current all ? all.endingAt(backlog.end()) : goal,
+              backlog.waiting());
+          return completedStage(null);
+        });
   }
 
   private void requireReachable(WaitGoal goal, ProjectionState state) {
@@ -260,13 +258,12 @@ final class ViewWait {
             ? whyEntityIsIncomplete(event, state)
                 .thenCombine(ifAnyIsGivenUp(event, state), (one, other) -> one.or(() -> other))
             : ifAnyIsMissed(state, "its projection has missed an event");
-    return reason.thenAccept(
-        found -> {
-          if (found.isPresent()) {
-            throw leftOut(found.get());
-          }
-          result.complete(Done.done());
-        });
+    return reason.thenAccept(found -> {
+      if (found.isPresent()) {
+        throw leftOut(found.get());
+      }
+      result.complete(Done.done());
+    });
   }
 
   /**
@@ -294,15 +291,14 @@ final class ViewWait {
     return stored
         .client()
         .ask(new LocateEvent(event.persistenceId(), event.sequenceNr()), stored.timeout())
-        .thenCompose(
-            now -> {
-              if (!now.hasSweptEvents() && !event.wasGone()) {
-                return completedStage(Optional.empty());
-              }
-              return state.gap().acceptedTo() > 0
-                  ? completedStage(Optional.of(missed))
-                  : ifAnyIsMissed(state, "its projection has missed deleted events");
-            });
+        .thenCompose(now -> {
+          if (!now.hasSweptEvents() && !event.wasGone()) {
+            return completedStage(Optional.empty());
+          }
+          return state.gap().acceptedTo() > 0
+              ? completedStage(Optional.of(missed))
+              : ifAnyIsMissed(state, "its projection has missed deleted events");
+        });
   }
 
   private CompletionStage<Optional<String>> ifAnyIsGivenUp(
@@ -357,11 +353,10 @@ final class ViewWait {
   }
 
   private void failing(CompletionStage<?> step) {
-    step.whenComplete(
-        (done, failure) -> {
-          if (failure != null) {
-            result.completeExceptionally(ExceptionCauses.unwrapped(failure));
-          }
-        });
+    step.whenComplete((done, failure) -> {
+      if (failure != null) {
+        result.completeExceptionally(ExceptionCauses.unwrapped(failure));
+      }
+    });
   }
 }

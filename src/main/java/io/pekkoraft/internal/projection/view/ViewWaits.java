@@ -73,11 +73,10 @@ final class ViewWaits {
         SchedulerTimers.once(
             system.scheduler(), timeout, wait::expire, RaftDispatchers.clients(system));
     var result = store.forCaller(wait.result);
-    result.whenComplete(
-        (done, failure) -> {
-          timer.cancel();
-          wait.result.cancel(false); // Stop the wait if the caller has cancelled the result.
-        });
+    result.whenComplete((done, failure) -> {
+      timer.cancel();
+      wait.result.cancel(false); // Stop the wait if the caller has cancelled the result.
+    });
     return result;
   }
 }

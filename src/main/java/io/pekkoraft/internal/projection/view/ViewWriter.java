@@ -429,51 +429,50 @@ public final class ViewWriter {
     var stored = run.stored();
     return stored
         .state(Optional.of(run.key()))
-        .thenCompose(
-            state -> {
-              var indexes =
-                  state
-                      .in(run.buildNumber())
-                      .flatMap(ProjectionState::view)
-                      .filter(this::needsBackfill)
-                      .map(ViewState::indexes);
-              if (indexes.isEmpty()) {
-                return CompletableFuture.completedStage(false);
-              } else if (!indexes.get().declared().equals(codec.indexIds)) {
-                return stored
-                    .write(
-                        new Register(
-                            stored.name(),
-                            run.buildNumber(),
-                            run.key(),
-                            Optional.of(codec.indexIds),
-                            List.of()))
-                    .thenApply(declared -> false);
-              }
-              var ofAllTables =
-                  new RowRange(
-                      RowKeys.UNNAMED,
-                      Optional.empty(),
-                      indexes.get().backfillFrom().orElseThrow(),
-                      Bytes.wrap(new byte[] {(byte) ValueType.LAST_BYTE}),
-                      false,
-                      Optional.empty());
-              var scan = new Scan(ofAllTables, Detail.VALUES, BACKFILL_ROWS);
+        .thenCompose(state -> {
+          var indexes =
+              state
+                  .in(run.buildNumber())
+                  .flatMap(ProjectionState::view)
+                  .filter(this::needsBackfill)
+                  .map(ViewState::indexes);
+          if (indexes.isEmpty()) {
+            return CompletableFuture.completedStage(false);
+          } else if (!indexes.get().declared().equals(codec.indexIds)) {
+            return stored
+                .write(
+                    new Register(
+                        stored.name(),
+                        run.buildNumber(),
+                        run.key(),
+                        Optional.of(codec.indexIds),
+                        List.of()))
+                .thenApply(declared -> false);
+          }
+          var ofAllTables =
+              new RowRange(
+                  RowKeys.UNNAMED,
+                  Optional.empty(),
+                  indexes.get().backfillFrom().orElseThrow(),
+                  Bytes.wrap(new byte[] {(byte) ValueType.LAST_BYTE}),
+                  false,
+                  Optional.empty());
+          var scan = new Scan(ofAllTables, Detail.VALUES, BACKFILL_ROWS);
 
-              return stored
-                  .read(new ScanRows(stored.name(), run.buildNumber(), List.of(scan)))
-                  .thenApply(pages -> pages.get(0))
-                  .thenComposeAsync(
-                      page ->
-                          stored.write(
-                              new Backfill(
-                                  stored.name(),
-                                  run.buildNumber(),
-                                  indexes.get().changedAt(),
-                                  page.rows().stream().map(this::indexed).toList(),
-                                  page.next())),
-                      handlers);
-            });
+          return stored
+              .read(new ScanRows(stored.name(), run.buildNumber(), List.of(scan)))
+              .thenApply(pages -> pages.get(0))
+              .thenComposeAsync(
+                  page ->
+                      stored.write(
+                          new Backfill(
+                              stored.name(),
+                              run.buildNumber(),
+                              indexes.get().changedAt(),
+                              page.rows().stream().map(this::indexed).toList(),
+                              page.next())),
+                  handlers);
+        });
   }
 
   private IndexedRow indexed(Row row) {

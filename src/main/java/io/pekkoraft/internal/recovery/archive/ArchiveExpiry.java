@@ -97,10 +97,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
             it -> catalog.elapsedMillis() - it.elapsedMillis() >= settings.retention().toMillis())
         .filter(it -> it.drill() != BaseBackup.DrillResult.FAILED)
         .reduce((older, newer) -> newer)
-        .filter(
-            it ->
-                !it.equals(catalog.inventory().bases().get(0))
-                    || it.generation().number() > catalog.inventory().expired().below());
+        .filter(it ->
+            !it.equals(catalog.inventory().bases().get(0))
+                || it.generation().number() > catalog.inventory().expired().below());
   }
 
   /**

@@ -49,10 +49,9 @@ final class ArchiveHealth {
     // monotonic clock, so a wrong wall clock cannot hide an outage.
     var age =
         newest
-            .map(
-                it ->
-                    Collections.max(
-                        List.of(Duration.between(it, times.now()), archiver.timeSinceProgress())))
+            .map(it ->
+                Collections.max(
+                    List.of(Duration.between(it, times.now()), archiver.timeSinceProgress())))
             .orElse(times.uptime());
     return new ArchiveStatusValue(
         location,
@@ -76,10 +75,8 @@ final class ArchiveHealth {
     catalog
         .inventory()
         .lastLoss()
-        .filter(
-            it ->
-                catalog.elapsedMillis() - it.elapsedMillis()
-                    < settings.minBaseInterval().toMillis())
+        .filter(it ->
+            catalog.elapsedMillis() - it.elapsedMillis() < settings.minBaseInterval().toMillis())
         .ifPresent(loss -> warnings.add(loss.reason()));
     if (catalog.currentChain().isPresent() && !catalog.times().isNewestTrusted()) {
       warnings.add(

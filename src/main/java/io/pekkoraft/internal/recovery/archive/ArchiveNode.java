@@ -444,13 +444,12 @@ public final class ArchiveNode {
     return clock
         .orTimeout(upload.result(), limit)
         .exceptionally(timeout -> false)
-        .thenApply(
-            isComplete -> {
-              if (!isComplete) {
-                warnOfRest(phase);
-              }
-              return Done.done();
-            });
+        .thenApply(isComplete -> {
+          if (!isComplete) {
+            warnOfRest(phase);
+          }
+          return Done.done();
+        });
   }
 
   private void warnOfRest(String phase) {

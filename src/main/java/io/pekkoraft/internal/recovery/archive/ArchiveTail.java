@@ -139,9 +139,8 @@ public final class ArchiveTail implements RestoreSource {
     return stored
         .segment()
         .after(from.positions())
-        .map(
-            rest ->
-                new Step(end.with(rest.positionsAt(end.offset())), rest, stored.catalog().bytes()));
+        .map(rest ->
+            new Step(end.with(rest.positionsAt(end.offset())), rest, stored.catalog().bytes()));
   }
 
   /**
@@ -161,13 +160,12 @@ public final class ArchiveTail implements RestoreSource {
   @Override
   public Optional<Base> baseFor(ArchiveCut goal, long firstSegment, Predicate<String> isUsable) {
     return planner
-        .newestOf(
-            chain ->
-                chain.hasOffset(goal.offset())
-                    && chain.base().startSegment() >= firstSegment
-                    && chain.base().startSegment() <= goal.segment()
-                    && goal.segment() <= chain.last().segment()
-                    && isUsable.test(chain.base().folder()))
+        .newestOf(chain ->
+            chain.hasOffset(goal.offset())
+                && chain.base().startSegment() >= firstSegment
+                && chain.base().startSegment() <= goal.segment()
+                && goal.segment() <= chain.last().segment()
+                && isUsable.test(chain.base().folder()))
         .map(chain -> new Base(chain.base().folder(), cutOf(chain.base())));
   }
 

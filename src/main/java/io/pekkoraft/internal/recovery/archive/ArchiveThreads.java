@@ -36,14 +36,13 @@ final class ArchiveThreads implements Executor {
   @Override
   public void execute(Runnable task) {
     count(1);
-    pool.execute(
-        () -> {
-          try {
-            task.run();
-          } finally {
-            count(-1);
-          }
-        });
+    pool.execute(() -> {
+      try {
+        task.run();
+      } finally {
+        count(-1);
+      }
+    });
   }
 
   private synchronized void count(int change) {

@@ -133,13 +133,12 @@ record ArchivedMachines(Archive archive) {
    */
   private Optional<StoredSet> open(String folder) {
     var found = new ArrayList<StoredSet>();
-    Archive.damageOf(
-        () -> {
-          var files = new BackupDirectory(archive.store(), folder);
-          found.add(
-              new StoredSet(
-                  files, RecordJson.read(files.readAll(SEGMENT), Long.class), files.info().time()));
-        });
+    Archive.damageOf(() -> {
+      var files = new BackupDirectory(archive.store(), folder);
+      found.add(
+          new StoredSet(
+              files, RecordJson.read(files.readAll(SEGMENT), Long.class), files.info().time()));
+    });
     return found.stream().findFirst();
   }
 

@@ -217,12 +217,11 @@ public record ArchivedStops(Archive archive) {
   private boolean isReopenedAfter(Takeover takeover) {
     return OperatorNotes.ofReopenings(archive)
         .newest()
-        .filter(
-            note ->
-                takeover
-                    .reopenings()
-                    .map(before -> note.number() > before)
-                    .orElse(note.segment() >= takeover.segment()))
+        .filter(note ->
+            takeover
+                .reopenings()
+                .map(before -> note.number() > before)
+                .orElse(note.segment() >= takeover.segment()))
         .isPresent();
   }
 

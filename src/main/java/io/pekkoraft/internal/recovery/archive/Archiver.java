@@ -641,13 +641,12 @@ final class Archiver implements BackgroundJob {
    */
   CompletableFuture<Void> update(
       ArchiveGeneration generation, UnaryOperator<ArchiveInventory> edit) {
-    return request(
-        () -> {
-          var change = new Change(edit, new CompletableFuture<>());
-          own(generation).changes.add(change);
-          schedule.hurry();
-          return change.recorded();
-        });
+    return request(() -> {
+      var change = new Change(edit, new CompletableFuture<>());
+      own(generation).changes.add(change);
+      schedule.hurry();
+      return change.recorded();
+    });
   }
 
   /**
@@ -655,12 +654,11 @@ final class Archiver implements BackgroundJob {
    * recorded or dropped.
    */
   CompletableFuture<?> pendingChanges() {
-    return request(
-        () ->
-            CompletionStages.all(
-                ownGeneration.stream()
-                    .flatMap(own -> own.changes.stream().map(Change::recorded))
-                    .toList()));
+    return request(() ->
+        CompletionStages.all(
+            ownGeneration.stream()
+                .flatMap(own -> own.changes.stream().map(Change::recorded))
+                .toList()));
   }
 
   /**
@@ -670,11 +668,10 @@ final class Archiver implements BackgroundJob {
    * @param after the generation to end
    */
   CompletableFuture<ArchiveCatalog> beginGeneration(ArchiveGeneration after) {
-    return request(
-        () -> {
-          own(after).isEnding = true;
-          return nextRound();
-        });
+    return request(() -> {
+      own(after).isEnding = true;
+      return nextRound();
+    });
   }
 
   /**
@@ -730,12 +727,11 @@ final class Archiver implements BackgroundJob {
    * expires after {@link #OVERRIDE_DURATION}.
    */
   void overrideOwnershipCheck() {
-    mailbox.execute(
-        () -> {
-          if (isRefused()) {
-            overriddenNanos = OptionalLong.of(nanoTime.getAsLong());
-          }
-        });
+    mailbox.execute(() -> {
+      if (isRefused()) {
+        overriddenNanos = OptionalLong.of(nanoTime.getAsLong());
+      }
+    });
   }
 
   private boolean isOverridden() {
@@ -752,11 +748,10 @@ final class Archiver implements BackgroundJob {
    * the check normally skips that wait.
    */
   void hurry() {
-    mailbox.execute(
-        () -> {
-          isUrgent = true;
-          schedule.hurry();
-        });
+    mailbox.execute(() -> {
+      isUrgent = true;
+      schedule.hurry();
+    });
   }
 
   /**
@@ -770,11 +765,10 @@ final class Archiver implements BackgroundJob {
    *     write a segment in it
    */
   CompletableFuture<ArchiveCatalog> catchUp() {
-    return request(
-        () -> {
-          isUrgent = true;
-          return nextRound();
-        });
+    return request(() -> {
+      isUrgent = true;
+      return nextRound();
+    });
   }
 
   private CompletableFuture<ArchiveCatalog> nextRound() {
@@ -800,10 +794,9 @@ final class Archiver implements BackgroundJob {
   Optional<ArchiveDamage> reportedDamage() {
     var now = status;
     return Optional.ofNullable(damageReport.get())
-        .filter(
-            it ->
-                now.isWriting()
-                    || nanoTime.getAsLong() - it.nanos() < DAMAGE_WARNING_DURATION.toNanos())
+        .filter(it ->
+            now.isWriting()
+                || nanoTime.getAsLong() - it.nanos() < DAMAGE_WARNING_DURATION.toNanos())
         .map(DamageReport::damage)
         .filter(it -> now.confirmed().filter(it::affectsAnyChainOf).isPresent());
   }
@@ -862,14 +855,13 @@ final class Archiver implements BackgroundJob {
   Optional<ArchiveReport> report() {
     var now = status;
     return Optional.ofNullable(lastSeen)
-        .map(
-            seen ->
-                new ArchiveReport(
-                    seen.location(),
-                    seen.segmentId(),
-                    seen.identityMatch(),
-                    now.archiverId(),
-                    now.isWriting(),
-                    now.problem()));
+        .map(seen ->
+            new ArchiveReport(
+                seen.location(),
+                seen.segmentId(),
+                seen.identityMatch(),
+                now.archiverId(),
+                now.isWriting(),
+                now.problem()));
   }
 }

@@ -111,10 +111,9 @@ interface ClosingNodes {
   default Optional<String> whyNoMajority(List<Report> reports) {
     var present = peersOf(reports);
     return peersByGroup().entrySet().stream()
-        .filter(
-            group ->
-                2 * group.getValue().stream().filter(present::contains).count()
-                    <= group.getValue().size())
+        .filter(group ->
+            2 * group.getValue().stream().filter(present::contains).count()
+                <= group.getValue().size())
         .findFirst()
         .map(group -> "No majority of the nodes of group " + group.getKey() + " answers.");
   }

@@ -59,11 +59,10 @@ final class DrillReportTask implements BackgroundTasks.Task {
       copied = last;
       return Optional.empty();
     }
-    return Optional.of(
-        () -> {
-          pending.forEach(report -> copy(report, catalog.generation()));
-          return BackgroundJob.Next.END;
-        });
+    return Optional.of(() -> {
+      pending.forEach(report -> copy(report, catalog.generation()));
+      return BackgroundJob.Next.END;
+    });
   }
 
   private void copy(DrillReport report, ArchiveGeneration own) {

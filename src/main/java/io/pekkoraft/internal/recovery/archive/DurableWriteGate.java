@@ -425,13 +425,12 @@ public final class DurableWriteGate {
                   + " `pekko-raft ctl open --force`.";
         };
     return problem
-        .map(
-            it ->
-                reason
-                    + " "
-                    + it
-                    + " If no standby was or will be promoted, restart the nodes with"
-                    + " pekko-raft.archive.final-segment = off.")
+        .map(it ->
+            reason
+                + " "
+                + it
+                + " If no standby was or will be promoted, restart the nodes with"
+                + " pekko-raft.archive.final-segment = off.")
         .orElse(reason);
   }
 

@@ -30,9 +30,8 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
    */
   List<Mutations> wholeThrough(long offset) {
     return batches.stream()
-        .takeWhile(
-            batch ->
-                batch.writeMarkers().stream().allMatch(writeMarker -> writeMarker.last() <= offset))
+        .takeWhile(batch ->
+            batch.writeMarkers().stream().allMatch(writeMarker -> writeMarker.last() <= offset))
         .toList();
   }
 

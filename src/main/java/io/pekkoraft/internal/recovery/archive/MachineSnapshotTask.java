@@ -233,15 +233,12 @@ final class MachineSnapshotTask implements BackgroundJob {
     }
     return snapshots
         .groupsNow()
-        .thenCompose(
-            groups -> {
-              unchanged.keySet().retainAll(groups);
-              var changed = groups.stream().filter(group -> !unchanged.containsKey(group)).toList();
-              return snapshots.copy(
-                  changed,
-                  BackupSource.ARCHIVE_PATIENCE,
-                  () -> archiver.catalogIfWriting().isEmpty());
-            })
+        .thenCompose(groups -> {
+          unchanged.keySet().retainAll(groups);
+          var changed = groups.stream().filter(group -> !unchanged.containsKey(group)).toList();
+          return snapshots.copy(
+              changed, BackupSource.ARCHIVE_PATIENCE, () -> archiver.catalogIfWriting().isEmpty());
+        })
         .thenApplyAsync(copies -> store(own, before, began, copies, unchanged), threads);
   }
 

@@ -120,12 +120,11 @@ record NewestSegment(
   private static Map<ArchiveGeneration, Long> listedIn(Archive archive, int number) {
     var listed = new LinkedHashMap<ArchiveGeneration, Long>();
     matches(archive, ArchiveGeneration.folderOf(number), SEGMENT)
-        .forEach(
-            it ->
-                listed.merge(
-                    new ArchiveGeneration(number, it.group(1)),
-                    Long.parseLong(it.group(2)),
-                    Math::max));
+        .forEach(it ->
+            listed.merge(
+                new ArchiveGeneration(number, it.group(1)),
+                Long.parseLong(it.group(2)),
+                Math::max));
     listed.entrySet().removeIf(it -> isOnlyListed(it.getKey(), it.getValue(), archive));
     return listed;
   }
@@ -152,9 +151,8 @@ record NewestSegment(
     for (var number = highest; number > 0 && found.isEmpty(); number--) {
       var candidates = new LinkedHashMap<>(hints.apply(number));
       archive.generation(number).ifPresent(generation -> candidates.putIfAbsent(generation, 0L));
-      candidates.forEach(
-          (generation, hint) ->
-              newestOf(generation, hint, archive, damage::add).ifPresent(found::add));
+      candidates.forEach((generation, hint) ->
+          newestOf(generation, hint, archive, damage::add).ifPresent(found::add));
     }
     return new NewestSegment(
         last,

@@ -280,14 +280,13 @@ public final class OrderlyStop {
           hasApplicationStopped.complete(Done.done());
           return released;
         });
-    hasApplicationStopped.whenComplete(
-        (done, isLate) -> {
-          if (ready.isDone() && !ready.isCompletedExceptionally() && gate.refusal().isEmpty()) {
-            awaitLastUpload(phase, Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10));
-          } else {
-            released.complete(Done.done());
-          }
-        });
+    hasApplicationStopped.whenComplete((done, isLate) -> {
+      if (ready.isDone() && !ready.isCompletedExceptionally() && gate.refusal().isEmpty()) {
+        awaitLastUpload(phase, Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10));
+      } else {
+        released.complete(Done.done());
+      }
+    });
   }
 
   private void awaitLastUpload(String phase, Duration limit) {
@@ -298,17 +297,16 @@ public final class OrderlyStop {
     released.runAfterEither(system.getWhenTerminated(), () -> result.complete(Done.done()));
     SystemClock.of(system)
         .orTimeout(result, limit)
-        .whenComplete(
-            (done, failure) -> {
-              if (ExceptionCauses.unwrapped(failure) instanceof TimeoutException) {
-                LOG.warn(
-                    "This node stops, although the archive may lack the last writes, so keep its"
-                        + " data directory. To give the nodes more time, raise"
-                        + " pekko.coordinated-shutdown.phases.{}.timeout.",
-                    phase);
-              }
-              released.complete(Done.done());
-            });
+        .whenComplete((done, failure) -> {
+          if (ExceptionCauses.unwrapped(failure) instanceof TimeoutException) {
+            LOG.warn(
+                "This node stops, although the archive may lack the last writes, so keep its"
+                    + " data directory. To give the nodes more time, raise"
+                    + " pekko.coordinated-shutdown.phases.{}.timeout.",
+                phase);
+          }
+          released.complete(Done.done());
+        });
   }
 
   /**
@@ -392,11 +390,10 @@ public final class OrderlyStop {
       lastUpload = Optional.of(upload);
       return SystemClock.of(system)
           .orTimeout(upload.reply().copy(), TIMEOUT.dividedBy(2))
-          .exceptionallyCompose(
-              failure ->
-                  upload.reply().isDone()
-                      ? upload.reply()
-                      : CompletableFuture.completedStage(ArchiveReply.UPLOADING));
+          .exceptionallyCompose(failure ->
+              upload.reply().isDone()
+                  ? upload.reply()
+                  : CompletableFuture.completedStage(ArchiveReply.UPLOADING));
     }
 
     private CompletionStage<ArchiveReply> uploadIfArchiver() {
@@ -412,11 +409,10 @@ public final class OrderlyStop {
       var machines = placement.machines();
       return machines
           .servingNow()
-          .thenCompose(
-              serving ->
-                  machines.serving().containsAll(serving)
-                      ? archiveAll.get().thenApply(this::replyWith)
-                      : notHere);
+          .thenCompose(serving ->
+              machines.serving().containsAll(serving)
+                  ? archiveAll.get().thenApply(this::replyWith)
+                  : notHere);
     }
 
     private ArchiveReply replyWith(ArchiveNode.Archived all) {
@@ -474,12 +470,11 @@ public final class OrderlyStop {
               ? Stream.of(ownAddress())
               : allPeers().map(placement::nodeOf).filter(Optional::isPresent).distinct();
       var replies =
-          addresses.map(
-              node ->
-                  service
-                      .call(node, new Empty(), timeout)
-                      .thenApply(Stream::of)
-                      .exceptionally(silent -> Stream.empty()));
+          addresses.map(node ->
+              service
+                  .call(node, new Empty(), timeout)
+                  .thenApply(Stream::of)
+                  .exceptionally(silent -> Stream.empty()));
       return CompletionStages.all(replies.toList())
           .thenApply(all -> all.stream().flatMap(it -> it).toList());
     }
@@ -508,12 +503,11 @@ public final class OrderlyStop {
         return CompletableFuture.failedFuture(new TimeoutException());
       }
       return ask(some, archives, id, TIMEOUT)
-          .thenCompose(
-              all ->
-                  all.stream().anyMatch(ArchiveReply::isUploading)
-                      ? awaitUpload(some, id, deadlineNanos)
-                      : CompletableFuture.completedFuture(
-                          all.stream().flatMap(it -> it.archived().stream()).findFirst()));
+          .thenCompose(all ->
+              all.stream().anyMatch(ArchiveReply::isUploading)
+                  ? awaitUpload(some, id, deadlineNanos)
+                  : CompletableFuture.completedFuture(
+                      all.stream().flatMap(it -> it.archived().stream()).findFirst()));
     }
 
     private <Q, R> CompletableFuture<List<R>> ask(

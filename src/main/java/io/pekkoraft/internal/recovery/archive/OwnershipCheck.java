@@ -163,20 +163,13 @@ final class OwnershipCheck {
             .max(Comparator.comparing(ArchiveCatalog::segmentId));
     return cluster
         .ends()
-        .thenCompose(
-            groups ->
-                found
-                    .map(it -> checkHistory(it, groups, reports))
-                    .orElse(CompletableFuture.completedFuture(Optional.empty()))
-                    .thenApply(
-                        objection ->
-                            new Evidence(
-                                reports,
-                                end,
-                                lastSeenCatalog,
-                                found,
-                                groups.positions(),
-                                objection)));
+        .thenCompose(groups ->
+            found
+                .map(it -> checkHistory(it, groups, reports))
+                .orElse(CompletableFuture.completedFuture(Optional.empty()))
+                .thenApply(objection ->
+                    new Evidence(
+                        reports, end, lastSeenCatalog, found, groups.positions(), objection)));
   }
 
   /**
@@ -272,11 +265,10 @@ final class OwnershipCheck {
     }
     return CompletableFuture.completedFuture(groups)
         .thenCompose(it -> SegmentBuilder.requireOwnHistory(found, it))
-        .thenCompose(
-            own ->
-                isKnown(found.segmentId(), reports)
-                    ? CompletableFuture.completedFuture(Optional.<String>empty())
-                    : checkNoWriteSkipped(found, groups))
+        .thenCompose(own ->
+            isKnown(found.segmentId(), reports)
+                ? CompletableFuture.completedFuture(Optional.<String>empty())
+                : checkNoWriteSkipped(found, groups))
         .exceptionallyCompose(
             failure -> objectionFor(ExceptionCauses.unwrapped(failure), found, reports));
   }
@@ -305,12 +297,11 @@ final class OwnershipCheck {
       ArchiveCatalog found, ArchivedCluster.Ends groups) {
     var completeMillis = found.times().latestMillis() - TrustedTimes.MAX_COMMIT_MILLIS;
     return SegmentBuilder.firstWritesAfter(found, groups)
-        .thenApply(
-            writes ->
-                writes.stream()
-                    .filter(it -> it.time().isTrusted() && it.time().millis() < completeMillis)
-                    .findFirst()
-                    .map(skipped -> IDLE_CLONE_HAS_RUN));
+        .thenApply(writes ->
+            writes.stream()
+                .filter(it -> it.time().isTrusted() && it.time().millis() < completeMillis)
+                .findFirst()
+                .map(skipped -> IDLE_CLONE_HAS_RUN));
   }
 
   private static Optional<String> checkKnown(ArchiveCatalog found, List<ArchiveReport> reports) {
@@ -336,10 +327,9 @@ final class OwnershipCheck {
             .anyMatch(it -> it.archiverId().equals(Optional.of(end.generation().archiverId())))
         || reports.stream()
             .flatMap(it -> it.lastSeen().stream())
-            .anyMatch(
-                it ->
-                    it.generation().equals(end.generation())
-                        && end.ordinal() - it.ordinal() <= MAX_UNSEEN_SEGMENTS);
+            .anyMatch(it ->
+                it.generation().equals(end.generation())
+                    && end.ordinal() - it.ordinal() <= MAX_UNSEEN_SEGMENTS);
   }
 
   /**
@@ -350,15 +340,14 @@ final class OwnershipCheck {
       Optional<ArchiveCatalog> found, Optional<SegmentId> lastSeen) {
     return lastSeen
         .filter(seen -> found.map(it -> it.precedes(seen)).orElse(true))
-        .map(
-            seen ->
-                (found.isEmpty()
-                        ? "has vanished or is empty"
-                        : "has been rolled back to an earlier state")
-                    + ": it lacks "
-                    + seen.object()
-                    + ". Check its mount or bucket; the nodes keep the new writes meanwhile. If the"
-                    + " archived data is permanently lost, run `pekko-raft ctl claim-archive`.");
+        .map(seen ->
+            (found.isEmpty()
+                    ? "has vanished or is empty"
+                    : "has been rolled back to an earlier state")
+                + ": it lacks "
+                + seen.object()
+                + ". Check its mount or bucket; the nodes keep the new writes meanwhile. If the"
+                + " archived data is permanently lost, run `pekko-raft ctl claim-archive`.");
   }
 
   /**

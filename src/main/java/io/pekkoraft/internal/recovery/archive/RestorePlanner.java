@@ -139,13 +139,11 @@ public final class RestorePlanner {
   ArchiveCatalog catalog() {
     return catalog
         .filter(it -> hasBase)
-        .orElseThrow(
-            () ->
-                damagedEnd.orElseGet(
-                    () ->
-                        archive.refused(
-                            "has no restorable instant. Check the location, and the archive's line"
-                                + " in `pekko-raft ctl status`.")));
+        .orElseThrow(() ->
+            damagedEnd.orElseGet(() ->
+                archive.refused(
+                    "has no restorable instant. Check the location, and the archive's line"
+                        + " in `pekko-raft ctl status`.")));
   }
 
   /** Returns the time ranges that can be restored, in ascending order. */
@@ -191,13 +189,12 @@ public final class RestorePlanner {
     }
     var chain =
         newestOf(it -> it.last().equals(end))
-            .orElseThrow(
-                () ->
-                    withLastGood(
-                        archive.damaged(
-                            "there is no complete base backup from which its newest writes can be"
-                                + " restored"),
-                        end.segment()));
+            .orElseThrow(() ->
+                withLastGood(
+                    archive.damaged(
+                        "there is no complete base backup from which its newest writes can be"
+                            + " restored"),
+                    end.segment()));
     // The restore includes all writes, and reports the time of `end`. That time is normally the end
     // of the last trusted range. If the cluster's clocks have jumped since, the newest writes may
     // be later than the reported time.
@@ -208,14 +205,13 @@ public final class RestorePlanner {
     var whole = Offsets.ofWhole(offset);
     var chain =
         newestOf(it -> it.hasOffset(whole))
-            .orElseThrow(
-                () ->
-                    archive.refused(
-                        "can't restore offset "
-                            + offset
-                            + ". It has the offsets "
-                            + offsets()
-                            + ". Nothing was changed."));
+            .orElseThrow(() ->
+                archive.refused(
+                    "can't restore offset "
+                        + offset
+                        + ". It has the offsets "
+                        + offsets()
+                        + ". Nothing was changed."));
     return upTo(whole, chain);
   }
 
@@ -232,11 +228,10 @@ public final class RestorePlanner {
             .filter(write -> write.first() <= offset)
             .map(write -> write.time().millis())
             .reduce((earlier, later) -> later)
-            .or(
-                () ->
-                    archive
-                        .catalogIfIntact(catalog().objectOf(segment - 1))
-                        .map(it -> it.end().millis()))
+            .or(() ->
+                archive
+                    .catalogIfIntact(catalog().objectOf(segment - 1))
+                    .map(it -> it.end().millis()))
             .orElse(end.millis());
     return new RollForward(this, chain.base(), new ArchivePosition(segment, offset, millis));
   }
@@ -449,11 +444,10 @@ public final class RestorePlanner {
     return new BackupException(
         error.reason(),
         error.getMessage()
-            + good.map(
-                    time ->
-                        " The last good instant before the damage is "
-                            + time
-                            + ": restore it with --time.")
+            + good.map(time ->
+                    " The last good instant before the damage is "
+                        + time
+                        + ": restore it with --time.")
                 .orElse(" No earlier instant can be restored.")
             + " Nothing was changed.");
   }

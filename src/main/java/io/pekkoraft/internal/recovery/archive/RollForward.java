@@ -212,16 +212,15 @@ public final class RollForward {
   private ArchiveSegment linked(ArchiveSegment stored) {
     return stored
         .after(state.positions())
-        .orElseThrow(
-            () ->
-                planner.ofSegment(
-                    planner
-                        .archive()
-                        .damaged(
-                            planner.catalog().objectOf(state.segment())
-                                + " does not continue the writes before it"),
-                    baseEntry.generation(),
-                    state.segment()));
+        .orElseThrow(() ->
+            planner.ofSegment(
+                planner
+                    .archive()
+                    .damaged(
+                        planner.catalog().objectOf(state.segment())
+                            + " does not continue the writes before it"),
+                baseEntry.generation(),
+                state.segment()));
   }
 
   /**

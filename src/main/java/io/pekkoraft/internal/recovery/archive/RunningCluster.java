@@ -343,10 +343,9 @@ final class RunningCluster implements ArchivedCluster {
    */
   boolean hasNoWrites(ArchiveCatalog from, List<BatchPosition> to) {
     return to.stream()
-        .allMatch(
-            end ->
-                from.positions().stream()
-                    .anyMatch(start -> start.group() == end.group() && hasNoWrites(start, end)));
+        .allMatch(end ->
+            from.positions().stream()
+                .anyMatch(start -> start.group() == end.group() && hasNoWrites(start, end)));
   }
 
   private boolean hasNoWrites(BatchPosition from, BatchPosition to) {
@@ -367,11 +366,10 @@ final class RunningCluster implements ArchivedCluster {
             .filter(node -> !isThisNode(node));
     return answersOf(Stream.concat(Stream.of(THIS_NODE), others).distinct(), this::replicasOn)
         .thenApply(all -> all.stream().collect(Collectors.groupingBy(it -> it.report().group())))
-        .thenApply(
-            answers ->
-                groups().stream()
-                    .map(group -> surveyOf(group, answers.getOrDefault(group, List.of())))
-                    .toList());
+        .thenApply(answers ->
+            groups().stream()
+                .map(group -> surveyOf(group, answers.getOrDefault(group, List.of())))
+                .toList());
   }
 
   private CompletableFuture<Stream<ReplicaOnNode>> replicasOn(Optional<Address> node) {
@@ -439,15 +437,14 @@ final class RunningCluster implements ArchivedCluster {
   private CompletionStage<GroupProgress> watchUntilReached(Watch watch, long deadline) {
     return client
         .ask(watch, TIMEOUT)
-        .thenCompose(
-            progress -> {
-              if (progress.watermark() >= watch.atLeast()) {
-                return CompletableFuture.completedStage(progress);
-              }
-              return clock.nanoTime() - deadline < 0
-                  ? watchUntilReached(watch, deadline)
-                  : CompletableFuture.failedStage(new TimeoutException());
-            });
+        .thenCompose(progress -> {
+          if (progress.watermark() >= watch.atLeast()) {
+            return CompletableFuture.completedStage(progress);
+          }
+          return clock.nanoTime() - deadline < 0
+              ? watchUntilReached(watch, deadline)
+              : CompletableFuture.failedStage(new TimeoutException());
+        });
   }
 
   @Override

@@ -273,11 +273,10 @@ final class SegmentBuilder {
           .backlogs()
           .get(replica)
           .read(end, Math.min(MAX_PAGE_BYTES, maxBytes / 4 / cursors.size()))
-          .thenCompose(
-              page ->
-                  page.batches().isEmpty()
-                      ? nextPage(replica + 1)
-                      : CompletableFuture.completedFuture(page));
+          .thenCompose(page ->
+              page.batches().isEmpty()
+                  ? nextPage(replica + 1)
+                  : CompletableFuture.completedFuture(page));
     }
 
     private RuntimeException whyNoPage() {

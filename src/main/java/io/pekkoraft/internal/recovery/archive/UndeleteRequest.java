@@ -52,27 +52,26 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
     var id = content.persistenceId();
     return requireAllEventsForProjections(client)
         .thenCompose(checked -> client.ask(new Inspect(id), TIMEOUT))
-        .thenCompose(
-            stored -> {
-              if (stored.replacedAt() > replacedAt && !force) {
-                throw new SequenceConflict(
-                    "An event of "
-                        + id
-                        + " was replaced after the requested time, so undeleting the entity would"
-                        + " bring back the event's old payload. Choose a time after the"
-                        + " replacement, or accept the old payload with --force.");
-              }
-              var request =
-                  new Undelete(
-                      id, stored.highest(), content.history(), content.snapshot(), content.state());
-              var result =
-                  new Result(
-                      content.history().events().size(),
-                      content.snapshot().isPresent(),
-                      content.state().isPresent(),
-                      stored.highest());
-              return client.ask(request, TIMEOUT).thenApply(done -> result);
-            });
+        .thenCompose(stored -> {
+          if (stored.replacedAt() > replacedAt && !force) {
+            throw new SequenceConflict(
+                "An event of "
+                    + id
+                    + " was replaced after the requested time, so undeleting the entity would"
+                    + " bring back the event's old payload. Choose a time after the"
+                    + " replacement, or accept the old payload with --force.");
+          }
+          var request =
+              new Undelete(
+                  id, stored.highest(), content.history(), content.snapshot(), content.state());
+          var result =
+              new Result(
+                  content.history().events().size(),
+                  content.snapshot().isPresent(),
+                  content.state().isPresent(),
+                  stored.highest());
+          return client.ask(request, TIMEOUT).thenApply(done -> result);
+        });
   }
 
   /**
@@ -97,37 +96,34 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
       return CompletableFuture.completedStage(null);
     }
     return ProjectionCalls.list(client, /* mayBeStale= */ false, TIMEOUT)
-        .thenAccept(
-            projections -> {
-              var names =
-                  projections.stream()
-                      .filter(it -> it.live().stream().anyMatch(this::readsWithoutGap))
-                      .map(ProjectionState::name)
-                      .sorted()
-                      .toList();
-              if (!names.isEmpty()) {
-                throw new SequenceConflict(
-                    "The events of "
-                        + content.persistenceId()
-                        + " up to "
-                        + history.deletedTo()
-                        + " were already deleted at the requested time. Only the later events would"
-                        + " reach these projections: "
-                        + String.join(", ", names)
-                        + ". These projections would not report the missing events as a gap. To"
-                        + " undelete the entity anyway, add --force, and then check the"
-                        + " projections' results for this entity.");
-              }
-            });
+        .thenAccept(projections -> {
+          var names =
+              projections.stream()
+                  .filter(it -> it.live().stream().anyMatch(this::readsWithoutGap))
+                  .map(ProjectionState::name)
+                  .sorted()
+                  .toList();
+          if (!names.isEmpty()) {
+            throw new SequenceConflict(
+                "The events of "
+                    + content.persistenceId()
+                    + " up to "
+                    + history.deletedTo()
+                    + " were already deleted at the requested time. Only the later events would"
+                    + " reach these projections: "
+                    + String.join(", ", names)
+                    + ". These projections would not report the missing events as a gap. To"
+                    + " undelete the entity anyway, add --force, and then check the"
+                    + " projections' results for this entity.");
+          }
+        });
   }
 
   private boolean readsWithoutGap(ProjectionState generation) {
     return !generation.gap().isMissed()
         && generation.gap().acceptedTo() == 0
         && SourcePositions.sourcesOf(generation).stream()
-            .anyMatch(
-                feed ->
-                    !feed.isOfStates()
-                        && SourcePositions.mayHaveEntity(feed, content.persistenceId()));
+            .anyMatch(feed ->
+                !feed.isOfStates() && SourcePositions.mayHaveEntity(feed, content.persistenceId()));
   }
 }

@@ -117,16 +117,15 @@ final class UploadPlanner {
     var began = clock.read();
     return cluster
         .survey()
-        .thenCompose(
-            surveys -> {
-              var positions = surveys.stream().map(ArchivedCluster.Survey::newest).toList();
-              if (ArchiveCatalog.clusterIdOf(positions) != before.clusterId()) {
-                throw OwnershipCheck.belongsToAnotherCluster(archive);
-              }
-              return before.startsNewChain()
-                  ? skipToPresent(before, began)
-                  : newWrites(before, surveys, began);
-            });
+        .thenCompose(surveys -> {
+          var positions = surveys.stream().map(ArchivedCluster.Survey::newest).toList();
+          if (ArchiveCatalog.clusterIdOf(positions) != before.clusterId()) {
+            throw OwnershipCheck.belongsToAnotherCluster(archive);
+          }
+          return before.startsNewChain()
+              ? skipToPresent(before, began)
+              : newWrites(before, surveys, began);
+        });
   }
 
   /**
@@ -174,11 +173,10 @@ final class UploadPlanner {
   private CompletableFuture<Content> skipToPresent(ArchiveCatalog before, ClockReading began) {
     return cluster
         .ends()
-        .thenCompose(
-            groups ->
-                cluster
-                    .watermark(offsetToReach(before))
-                    .thenApply(offset -> ArchiveSegment.empty(offset, groups.positions())))
+        .thenCompose(groups ->
+            cluster
+                .watermark(offsetToReach(before))
+                .thenApply(offset -> ArchiveSegment.empty(offset, groups.positions())))
         .thenApply(segment -> new Content(before, segment, Optional.of(began)));
   }
 

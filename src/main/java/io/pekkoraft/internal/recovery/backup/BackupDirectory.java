@@ -248,10 +248,9 @@ public final class BackupDirectory {
   /** Verifies all data files against their checksums, and returns a description of the backup. */
   public BackupInfo verify(Consumer<BackupProgress> progress) {
     var done = new AtomicLong();
-    verifyFiles(
-        size ->
-            progress.accept(
-                new BackupProgressValue(done.addAndGet(size), (double) done.get() / bytes)));
+    verifyFiles(size ->
+        progress.accept(
+            new BackupProgressValue(done.addAndGet(size), (double) done.get() / bytes)));
     return info();
   }
 

@@ -119,10 +119,9 @@ public final class BackupNode implements Extension {
                 system,
                 this,
                 eventGroups()
-                    .orElseThrow(
-                        () ->
-                            new IllegalStateException(
-                                "This node has not started its event store yet.")),
+                    .orElseThrow(() ->
+                        new IllegalStateException(
+                            "This node has not started its event store yet.")),
                 isCancelled));
   }
 
@@ -157,26 +156,22 @@ public final class BackupNode implements Extension {
     var own = new Known(last.get());
     return CompletableFuture.allOf(
         otherNodes()
-            .map(
-                address ->
-                    service().orElseThrow().call(Optional.of(address), own, EXCHANGE_TIMEOUT))
+            .map(address ->
+                service().orElseThrow().call(Optional.of(address), own, EXCHANGE_TIMEOUT))
             .map(reply -> reply.thenCompose(this::offer).exceptionally(silent -> null))
             .toArray(CompletableFuture<?>[]::new));
   }
 
   private Stream<Address> otherNodes() {
     return RaftNode.find(system).stream()
-        .flatMap(
-            node -> {
-              var groups = new LocalSnapshots(system).groups();
-              scope.ifPresent(placed -> groups.addAll(placed.placement().peersByGroup().keySet()));
-              return groups.stream()
-                  .flatMap(
-                      group ->
-                          node.peersOf(group).stream()
-                              .flatMap(peer -> node.nodeOf(group, peer).stream()))
-                  .distinct()
-                  .filter(address -> !address.equals(node.address()));
-            });
+        .flatMap(node -> {
+          var groups = new LocalSnapshots(system).groups();
+          scope.ifPresent(placed -> groups.addAll(placed.placement().peersByGroup().keySet()));
+          return groups.stream()
+              .flatMap(group ->
+                  node.peersOf(group).stream().flatMap(peer -> node.nodeOf(group, peer).stream()))
+              .distinct()
+              .filter(address -> !address.equals(node.address()));
+        });
   }
 }

@@ -97,18 +97,16 @@ public final class BackupSource implements BackupContent {
     var source = new BackupSource(system, node, isCancelled);
     return CompletableFuture.runAsync(
             () -> source.takeSnapshots(scope.isPresent()), RaftDispatchers.clients(system))
-        .thenCompose(
-            done ->
-                scope
-                    .map(placed -> source.takePlacedGroups(placed, isForArchive))
-                    .orElse(CompletableFuture.completedFuture(null)))
+        .thenCompose(done ->
+            scope
+                .map(placed -> source.takePlacedGroups(placed, isForArchive))
+                .orElse(CompletableFuture.completedFuture(null)))
         .thenApply(done -> source.describe(scope))
-        .whenComplete(
-            (opened, failure) -> {
-              if (failure != null) {
-                source.close();
-              }
-            });
+        .whenComplete((opened, failure) -> {
+          if (failure != null) {
+            source.close();
+          }
+        });
   }
 
   /**
@@ -176,11 +174,10 @@ public final class BackupSource implements BackupContent {
     var clock = SystemClock.of(system);
     return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
         .thenCompose(names -> copyMachines(data, names, isForArchive))
-        .thenCompose(
-            done ->
-                data.eventGroups()
-                    .map(this::takeEventStore)
-                    .orElse(CompletableFuture.completedFuture(null)));
+        .thenCompose(done ->
+            data.eventGroups()
+                .map(this::takeEventStore)
+                .orElse(CompletableFuture.completedFuture(null)));
   }
 
   private CompletableFuture<Void> takeEventStore(EventGroups data) {

@@ -87,15 +87,13 @@ public final class ConsistentCut {
       BooleanSupplier givesUp) {
     return CompletableFuture.completedFuture(attempt)
         .thenCompose(Supplier::get)
-        .exceptionallyCompose(
-            failure ->
-                clock
-                    .orTimeout(new CompletableFuture<T>(), backoff)
-                    .exceptionallyCompose(
-                        backoffEnded ->
-                            givesUp.getAsBoolean()
-                                ? CompletableFuture.failedFuture(failure)
-                                : repeat(attempt, backoff, clock, givesUp)));
+        .exceptionallyCompose(failure ->
+            clock
+                .orTimeout(new CompletableFuture<T>(), backoff)
+                .exceptionallyCompose(backoffEnded ->
+                    givesUp.getAsBoolean()
+                        ? CompletableFuture.failedFuture(failure)
+                        : repeat(attempt, backoff, clock, givesUp)));
   }
 
   /**
@@ -118,11 +116,10 @@ public final class ConsistentCut {
       EventGroups data, List<PeerId> leaders, SystemClock clock) {
     var pauses =
         IntStream.range(0, leaders.size())
-            .mapToObj(
-                group -> {
-                  var leader = leaders.get(group);
-                  return data.pauses().begin(group, leader, data.placement().nodeOf(leader));
-                })
+            .mapToObj(group -> {
+              var leader = leaders.get(group);
+              return data.pauses().begin(group, leader, data.placement().nodeOf(leader));
+            })
             .toList();
     var limit = WriterPauses.MAX_PAUSE;
     return collectTwice(
@@ -159,10 +156,9 @@ public final class ConsistentCut {
       IntFunction<CompletionStage<Long>> hold,
       IntFunction<CompletionStage<Fence>> read) {
     return forAll(groups, hold, "did not pause")
-        .thenCompose(
-            handles ->
-                forAll(groups, read, "did not answer")
-                    .thenApply(latest -> requireUnchanged(handles, latest)));
+        .thenCompose(handles ->
+            forAll(groups, read, "did not answer")
+                .thenApply(latest -> requireUnchanged(handles, latest)));
   }
 
   private static List<Fence> requireUnchanged(List<Long> handles, List<Fence> latest) {
@@ -189,24 +185,20 @@ public final class ConsistentCut {
    */
   private static CompletableFuture<PeerId> locate(EventGroups data, int group) {
     return readFence(data, group)
-        .thenCompose(
-            fence -> {
-              var leader = new CompletableFuture<PeerId>();
-              var admin = data.placement().group(group).admin();
-              Consumer<RaftStatus> found = status -> leader.complete(status.id());
-              CompletionStages.all(
-                      admin.peers().stream()
-                          .map(admin::status)
-                          .map(
-                              reply ->
-                                  reply.thenAccept(
-                                      it -> it.filter(RaftStatus::isLeader).ifPresent(found)))
-                          .toList())
-                  .thenRun(
-                      () ->
-                          leader.completeExceptionally(new IllegalStateException("no peer leads")));
-              return leader;
-            });
+        .thenCompose(fence -> {
+          var leader = new CompletableFuture<PeerId>();
+          var admin = data.placement().group(group).admin();
+          Consumer<RaftStatus> found = status -> leader.complete(status.id());
+          CompletionStages.all(
+                  admin.peers().stream()
+                      .map(admin::status)
+                      .map(reply ->
+                          reply.thenAccept(it -> it.filter(RaftStatus::isLeader).ifPresent(found)))
+                      .toList())
+              .thenRun(
+                  () -> leader.completeExceptionally(new IllegalStateException("no peer leads")));
+          return leader;
+        });
   }
 
   /**
@@ -218,14 +210,12 @@ public final class ConsistentCut {
       int groups, IntFunction<? extends CompletionStage<T>> request, String problem) {
     return CompletionStages.all(
         IntStream.range(0, groups)
-            .mapToObj(
-                group ->
-                    request
-                        .apply(group)
-                        .exceptionally(
-                            failure -> {
-                              throw failureOf(group, problem, failure);
-                            }))
+            .mapToObj(group ->
+                request
+                    .apply(group)
+                    .exceptionally(failure -> {
+                      throw failureOf(group, problem, failure);
+                    }))
             .toList());
   }
 

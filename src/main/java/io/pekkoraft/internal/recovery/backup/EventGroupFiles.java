@@ -65,23 +65,20 @@ final class EventGroupFiles implements AutoCloseable {
       EventGroups data, List<PeerId> leaders, SystemClock clock) {
     var opening =
         IntStream.range(0, leaders.size())
-            .mapToObj(
-                group -> {
-                  var leader = leaders.get(group);
-                  return data.checkpoints().open(group, leader, data.placement().nodeOf(leader));
-                })
+            .mapToObj(group -> {
+              var leader = leaders.get(group);
+              return data.checkpoints().open(group, leader, data.placement().nodeOf(leader));
+            })
             .toList();
     return ConsistentCut.forAll(leaders.size(), opening::get, "gives no checkpoint")
-        .thenCompose(
-            checkpoints ->
-                ConsistentCut.attempt(data, leaders, clock)
-                    .thenApply(cut -> new EventGroupFiles(checkpoints, cut, clock)))
-        .whenComplete(
-            (files, failure) -> {
-              if (failure != null) {
-                opening.forEach(checkpoint -> checkpoint.thenAccept(RemoteCheckpoint::close));
-              }
-            });
+        .thenCompose(checkpoints ->
+            ConsistentCut.attempt(data, leaders, clock)
+                .thenApply(cut -> new EventGroupFiles(checkpoints, cut, clock)))
+        .whenComplete((files, failure) -> {
+          if (failure != null) {
+            opening.forEach(checkpoint -> checkpoint.thenAccept(RemoteCheckpoint::close));
+          }
+        });
   }
 
   List<BackupManifest.EventGroup> groups() {
@@ -120,10 +117,9 @@ final class EventGroupFiles implements AutoCloseable {
         renew();
       }
       return next.get()
-          .exceptionally(
-              failure -> {
-                throw ConsistentCut.failureOf(group, "can't be read", failure);
-              });
+          .exceptionally(failure -> {
+            throw ConsistentCut.failureOf(group, "can't be read", failure);
+          });
     };
   }
 
@@ -205,10 +201,9 @@ final class EventGroupFiles implements AutoCloseable {
       // next attempt reads from another replica.
       return reportMismatch
           .get()
-          .handle(
-              (done, failure) -> {
-                throw new IllegalStateException(file.name() + " does not match its checksum");
-              });
+          .handle((done, failure) -> {
+            throw new IllegalStateException(file.name() + " does not match its checksum");
+          });
     }
   }
 }

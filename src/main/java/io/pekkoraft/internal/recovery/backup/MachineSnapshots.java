@@ -142,11 +142,10 @@ public final class MachineSnapshots {
   private CompletableFuture<SnapshotMeta> answer(Take take) {
     return local
         .take(take.group(), take.barrier())
-        .thenApply(
-            taken -> {
-              taken.content().close();
-              return taken.meta();
-            });
+        .thenApply(taken -> {
+          taken.content().close();
+          return taken.meta();
+        });
   }
 
   private Chunk answer(Read read) {
@@ -212,17 +211,15 @@ public final class MachineSnapshots {
       requests.put(
           group,
           ConfirmedLeader.of(system, group)
-              .handle(
-                  (leader, noLeader) ->
-                      Optional.ofNullable(leader).map(it -> LogEnd.of(it, countsElapsedTime))));
+              .handle((leader, noLeader) ->
+                  Optional.ofNullable(leader).map(it -> LogEnd.of(it, countsElapsedTime))));
     }
     return CompletionStages.all(requests.values())
-        .thenApply(
-            done -> {
-              var ends = new TreeMap<String, Optional<LogEnd>>();
-              requests.forEach((group, request) -> ends.put(group, request.join()));
-              return ends;
-            });
+        .thenApply(done -> {
+          var ends = new TreeMap<String, Optional<LogEnd>>();
+          requests.forEach((group, request) -> ends.put(group, request.join()));
+          return ends;
+        });
   }
 
   /**
@@ -251,11 +248,10 @@ public final class MachineSnapshots {
           previous
               .thenCompose(done -> patiently(() -> copy(group, isCancelled), patience, isCancelled))
               .thenAccept(copies::add)
-              .exceptionally(
-                  failure -> {
-                    missing.put(group, whyMissing(group, failure));
-                    return null;
-                  });
+              .exceptionally(failure -> {
+                missing.put(group, whyMissing(group, failure));
+                return null;
+              });
     }
     return previous.thenApply(done -> new MachineCopies(copies, missing));
   }
@@ -279,20 +275,17 @@ public final class MachineSnapshots {
 
   private CompletableFuture<Copy> copy(String group, BooleanSupplier isCancelled) {
     return ConfirmedLeader.of(system, group)
-        .thenCompose(
-            leader -> {
-              var node = placement.nodeOf(leader.id());
-              var take = new Take(group, leader.lastIndex());
-              // Retry briefly, because a busy leader needs a moment to apply the entries that it
-              // has already appended.
-              return patiently(
-                      () -> takes.call(node, take, TAKE_TIMEOUT),
-                      Duration.ofSeconds(1),
-                      isCancelled)
-                  .thenComposeAsync(
-                      meta -> download(node, new Read(group, leader.id(), meta, 0), isCancelled),
-                      mayBlock);
-            });
+        .thenCompose(leader -> {
+          var node = placement.nodeOf(leader.id());
+          var take = new Take(group, leader.lastIndex());
+          // Retry briefly, because a busy leader needs a moment to apply the entries that it
+          // has already appended.
+          return patiently(
+                  () -> takes.call(node, take, TAKE_TIMEOUT), Duration.ofSeconds(1), isCancelled)
+              .thenComposeAsync(
+                  meta -> download(node, new Read(group, leader.id(), meta, 0), isCancelled),
+                  mayBlock);
+        });
   }
 
   private CompletableFuture<Copy> download(
@@ -310,23 +303,21 @@ public final class MachineSnapshots {
       var read = new Read(first.group(), first.peer(), first.snapshot(), offset);
       previous =
           previous
-              .thenCompose(
-                  done -> {
-                    if (isCancelled.getAsBoolean()) {
-                      throw new CancellationException("The backup was cancelled.");
-                    }
-                    return reads.call(node, read, READ_TIMEOUT);
-                  })
+              .thenCompose(done -> {
+                if (isCancelled.getAsBoolean()) {
+                  throw new CancellationException("The backup was cancelled.");
+                }
+                return reads.call(node, read, READ_TIMEOUT);
+              })
               .thenAcceptAsync(chunk -> copy.append(chunk.content()), mayBlock);
     }
-    return previous.handle(
-        (done, failure) -> {
-          if (failure != null) {
-            copy.close();
-            throw new SnapshotException(ExceptionCauses.reasonOf(failure), failure);
-          }
-          return copy;
-        });
+    return previous.handle((done, failure) -> {
+      if (failure != null) {
+        copy.close();
+        throw new SnapshotException(ExceptionCauses.reasonOf(failure), failure);
+      }
+      return copy;
+    });
   }
 
   /**

@@ -178,23 +178,21 @@ public record NewCluster(
       for (var name : table.groups().keySet()) {
         var peers =
             table.groups().get(name).stream()
-                .map(
-                    number ->
-                        Peer.draw(
-                            shape.isCluster() ? PlacementTable.peerOn(number) : LocalPlacement.PEER,
-                            table.dataDirs().get(number).id()))
+                .map(number ->
+                    Peer.draw(
+                        shape.isCluster() ? PlacementTable.peerOn(number) : LocalPlacement.PEER,
+                        table.dataDirs().get(number).id()))
                 .toList();
         groups.put(name, Group.draw(kindOf(name, table), peers));
       }
     }
     shape
         .peers()
-        .forEach(
-            (name, ids) -> {
-              if (snapshots.plainGroups().containsKey(name)) {
-                groups.put(name, Group.draw(Kind.PLAIN, plainPeers(ids, all, founders)));
-              }
-            });
+        .forEach((name, ids) -> {
+          if (snapshots.plainGroups().containsKey(name)) {
+            groups.put(name, Group.draw(Kind.PLAIN, plainPeers(ids, all, founders)));
+          }
+        });
     return new NewCluster(
         UUID.randomUUID().toString(), time, format, shape, numbered, groups, false);
   }

@@ -87,21 +87,19 @@ public final class SavedMachines {
     var folders = new TreeMap<>(manifest.unchangedMachineGroups());
     manifest.machineGroups().forEach(group -> folders.put(group.name(), backup.folder()));
     var time = manifest.machinesAsOf().orElse(Instant.parse(manifest.time()));
-    folders.forEach(
-        (name, folder) -> {
-          var location = new Location(folder, name);
-          if (!missing.contains(name) || damaged.contains(location)) {
-            return;
-          }
-          var saved =
-              find(backup, location, time).filter(it -> isUsable.test(it.backup(), it.group()));
-          if (saved.isPresent()) {
-            missing.remove(name);
-            found.put(name, saved.get());
-          } else {
-            damaged.add(location);
-          }
-        });
+    folders.forEach((name, folder) -> {
+      var location = new Location(folder, name);
+      if (!missing.contains(name) || damaged.contains(location)) {
+        return;
+      }
+      var saved = find(backup, location, time).filter(it -> isUsable.test(it.backup(), it.group()));
+      if (saved.isPresent()) {
+        missing.remove(name);
+        found.put(name, saved.get());
+      } else {
+        damaged.add(location);
+      }
+    });
     return missing.isEmpty();
   }
 

@@ -80,9 +80,8 @@ public record SavedSnapshots(
   private Map<String, Set<String>> groupsByFolder() {
     var groups = new TreeMap<String, Set<String>>();
     all()
-        .forEach(
-            (group, source) ->
-                groups.computeIfAbsent(source.folder(), folder -> new TreeSet<>()).add(group));
+        .forEach((group, source) ->
+            groups.computeIfAbsent(source.folder(), folder -> new TreeSet<>()).add(group));
     return groups;
   }
 
@@ -138,17 +137,16 @@ public record SavedSnapshots(
   public Map<String, RestoredSnapshot> open(ObjectStore store) {
     var opened = new TreeMap<String, RestoredSnapshot>();
     groupsByFolder()
-        .forEach(
-            (folder, groups) -> {
-              var backup = new BackupDirectory(store, folder);
-              var manifest = backup.manifest().withOnly(groups);
-              manifest
-                  .plainGroups()
-                  .forEach(it -> opened.put(it.name(), RestoredSnapshot.of(backup, it)));
-              manifest
-                  .machineGroups()
-                  .forEach(it -> opened.put(it.name(), RestoredSnapshot.of(backup, it)));
-            });
+        .forEach((folder, groups) -> {
+          var backup = new BackupDirectory(store, folder);
+          var manifest = backup.manifest().withOnly(groups);
+          manifest
+              .plainGroups()
+              .forEach(it -> opened.put(it.name(), RestoredSnapshot.of(backup, it)));
+          manifest
+              .machineGroups()
+              .forEach(it -> opened.put(it.name(), RestoredSnapshot.of(backup, it)));
+        });
     return opened;
   }
 }

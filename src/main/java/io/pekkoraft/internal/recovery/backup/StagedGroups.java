@@ -296,11 +296,10 @@ public final class StagedGroups implements AutoCloseable {
     }
     return replicasOf(rest.next())
         .get(0)
-        .read(
-            handle -> {
-              handles.add(handle);
-              return readAll(rest, handles, reader);
-            });
+        .read(handle -> {
+          handles.add(handle);
+          return readAll(rest, handles, reader);
+        });
   }
 
   /** Returns the databases of a group that {@link #adopt} has not moved yet. */

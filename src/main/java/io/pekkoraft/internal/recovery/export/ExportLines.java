@@ -79,13 +79,11 @@ final class ExportLines {
         new ExportLine.Header(ExportLine.FORMAT, Optional.of(time), last, next, partial, gaps));
     groups
         .get()
-        .forEach(
-            group ->
-                group.heads(
-                    (id, head) -> {
-                      reportSlice(id, progress);
-                      new OfId(id).write(head, group);
-                    }));
+        .forEach(group ->
+            group.heads((id, head) -> {
+              reportSlice(id, progress);
+              new OfId(id).write(head, group);
+            }));
     if (partial.isEmpty()) {
       groups
           .get()
@@ -296,9 +294,8 @@ final class ExportLines {
     var keyTypes = new HashMap<String, KeyType>();
     state
         .view()
-        .ifPresent(
-            all ->
-                all.tables().forEach(it -> keyTypes.put(it.name(), KeyType.parse(it.keyType()))));
+        .ifPresent(all ->
+            all.tables().forEach(it -> keyTypes.put(it.name(), KeyType.parse(it.keyType()))));
     group.rows(
         state,
         row -> {
@@ -321,9 +318,8 @@ final class ExportLines {
     var shares =
         Optional.of(instance.ownership().shares())
             .filter(it -> !it.equals(SliceOwnership.of(instance.sources()).shares()))
-            .map(
-                all ->
-                    all.stream().map(it -> new ExportLine.Share(it.feed(), it.after())).toList());
+            .map(all ->
+                all.stream().map(it -> new ExportLine.Share(it.feed(), it.after())).toList());
     return new ExportLine.Instance(
         instance.key(), pause.isPaused(), instance.sources(), shares, instance.isGivenUp());
   }

@@ -64,25 +64,23 @@ public record ExportOffset(long next) {
         new Fetch(Offsets.sliceOf(offset), any, SequenceRange.ALL, offset, offset, offset, 0);
     return client
         .ask(check, TIMEOUT)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(
-                    ExceptionCauses.unwrapped(failure) instanceof SequenceConflict
-                        ? new SequenceConflict(
-                            "The offset "
-                                + offset
-                                + " belongs to another store, or to writes that a restore has"
-                                + " discarded. Begin again with --after 0.")
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedStage(
+                ExceptionCauses.unwrapped(failure) instanceof SequenceConflict
+                    ? new SequenceConflict(
+                        "The offset "
+                            + offset
+                            + " belongs to another store, or to writes that a restore has"
+                            + " discarded. Begin again with --after 0.")
+                    : failure));
   }
 
   private static CompletionStage<ExportOffset> whenPromised(EventClient client, long end) {
     return client
         .askAllGroups(slice -> Watch.until(slice, end), TIMEOUT)
-        .thenCompose(
-            answers ->
-                answers.stream().allMatch(progress -> progress.watermark() >= end)
-                    ? CompletableFuture.completedStage(new ExportOffset(end))
-                    : whenPromised(client, end));
+        .thenCompose(answers ->
+            answers.stream().allMatch(progress -> progress.watermark() >= end)
+                ? CompletableFuture.completedStage(new ExportOffset(end))
+                : whenPromised(client, end));
   }
 }

@@ -104,14 +104,13 @@ public interface ObjectStore extends AutoCloseable {
 
   default Optional<byte[]> get(String name) {
     return open(name)
-        .map(
-            stream -> {
-              try (stream) {
-                return stream.readAllBytes();
-              } catch (IOException e) {
-                throw failure(name, e);
-              }
-            });
+        .map(stream -> {
+          try (stream) {
+            return stream.readAllBytes();
+          } catch (IOException e) {
+            throw failure(name, e);
+          }
+        });
   }
 
   /**

@@ -171,12 +171,8 @@ final class S3Store implements ObjectStore {
       if (uploadId == null) {
         uploadId =
             client()
-                .createMultipartUpload(
-                    it ->
-                        it.bucket(bucket)
-                            .key(key)
-                            .serverSideEncryption(encryption)
-                            .ssekmsKeyId(kmsKey))
+                .createMultipartUpload(it ->
+                    it.bucket(bucket).key(key).serverSideEncryption(encryption).ssekmsKeyId(kmsKey))
                 .uploadId();
       }
       var number = sent.size() + 1;
@@ -206,12 +202,11 @@ final class S3Store implements ObjectStore {
     private Object completeParts(String key) {
       sendPart(key);
       return client()
-          .completeMultipartUpload(
-              it ->
-                  it.bucket(bucket)
-                      .key(key)
-                      .uploadId(uploadId)
-                      .multipartUpload(all -> all.parts(sent)));
+          .completeMultipartUpload(it ->
+              it.bucket(bucket)
+                  .key(key)
+                  .uploadId(uploadId)
+                  .multipartUpload(all -> all.parts(sent)));
     }
 
     @Override

@@ -156,16 +156,15 @@ public final class LocalRestore implements BackgroundJob {
     var earlierRun = StandbyDirectory.runIn(paths.get(0), coordination);
     var earlier = earlierRun.flatMap(run -> coordination.plan());
     this.plan =
-        earlier.orElseGet(
-            () ->
-                new StandbyCoordination.Plan(
-                    earlierRun.orElseGet(() -> UUID.randomUUID() + " " + command),
-                    "",
-                    source.clusterId(),
-                    paths.size(),
-                    shape,
-                    Optional.of(state),
-                    Optional.of(selection.route())));
+        earlier.orElseGet(() ->
+            new StandbyCoordination.Plan(
+                earlierRun.orElseGet(() -> UUID.randomUUID() + " " + command),
+                "",
+                source.clusterId(),
+                paths.size(),
+                shape,
+                Optional.of(state),
+                Optional.of(selection.route())));
     requireSameRestore(plan.id().endsWith(" " + command) && endsLike(plan.end().orElseThrow()));
     for (var path : paths) {
       var found = StandbyDirectory.inspect(path, source.store(), Optional.of(plan.id()));
@@ -356,10 +355,9 @@ public final class LocalRestore implements BackgroundJob {
   private void stepAll(List<Standby> due) {
     var steps =
         due.stream()
-            .map(
-                it ->
-                    CompletableFuture.supplyAsync(
-                        it::step, due.size() == 1 ? Runnable::run : environment.compactions()))
+            .map(it ->
+                CompletableFuture.supplyAsync(
+                    it::step, due.size() == 1 ? Runnable::run : environment.compactions()))
             .toList();
     // Wait for all steps even if one fails, so that no thread is still writing during the cleanup.
     CompletionStages.await(CompletableFuture.allOf(steps.toArray(CompletableFuture[]::new)));
@@ -367,11 +365,10 @@ public final class LocalRestore implements BackgroundJob {
     IntStream.range(0, due.size())
         .filter(index -> results.get(index).equals(Next.END))
         .mapToObj(due::get)
-        .forEach(
-            ended -> {
-              ended.close();
-              standbys.remove(ended);
-            });
+        .forEach(ended -> {
+          ended.close();
+          standbys.remove(ended);
+        });
     idleRounds = results.contains(Next.NOW) || results.contains(Next.END) ? 0 : idleRounds + 1;
     if (idleRounds > MAX_IDLE_ROUNDS) {
       throw new IllegalStateException("The restore has stalled. " + lastLine);

@@ -316,12 +316,11 @@ public final class Promotion {
    * objects of the archive are corrupt.
    */
   private void fenceByForce() {
-    fenceIfWritable(
-        () -> {
-          if (!tryToFenceAtFinalSegment() && stops.hasArchive()) {
-            stops.promoteByForce(plan.id());
-          }
-        });
+    fenceIfWritable(() -> {
+      if (!tryToFenceAtFinalSegment() && stops.hasArchive()) {
+        stops.promoteByForce(plan.id());
+      }
+    });
   }
 
   private void fenceIfWritable(Runnable write) {
@@ -433,14 +432,13 @@ public final class Promotion {
    */
   private void repeatUnconfirmed(String loss) {
     readArchive(); // This call throws if the archive belongs to another cluster.
-    fenceIfWritable(
-        () -> {
-          if (stops.hasArchive()) {
-            decision
-                .takeover()
-                .ifPresentOrElse(stops::promoteByForce, () -> stops.promoteByForce(plan.id()));
-          }
-        });
+    fenceIfWritable(() -> {
+      if (stops.hasArchive()) {
+        decision
+            .takeover()
+            .ifPresentOrElse(stops::promoteByForce, () -> stops.promoteByForce(plan.id()));
+      }
+    });
     coordination.waiveConfirmation();
     var losses = new ArrayList<>(decision.losses());
     losses.add(loss);
@@ -518,19 +516,18 @@ public final class Promotion {
     var saved = choice.state().snapshots();
     saved
         .plainGroups()
-        .forEach(
-            (name, source) ->
-                losses.add(
-                    plan.shape().peers().containsKey(name)
-                        ? "The plain group "
-                            + name
-                            + " has only the state of its snapshot as of "
-                            + source.time()
-                            + "."
-                        : "The plain group "
-                            + name
-                            + " is not in the base backup from which the standby was set up, so the"
-                            + " new cluster does not have that group."));
+        .forEach((name, source) ->
+            losses.add(
+                plan.shape().peers().containsKey(name)
+                    ? "The plain group "
+                        + name
+                        + " has only the state of its snapshot as of "
+                        + source.time()
+                        + "."
+                    : "The plain group "
+                        + name
+                        + " is not in the base backup from which the standby was set up, so the"
+                        + " new cluster does not have that group."));
     for (var name : saved.missing()) {
       losses.add("The archive has no snapshot of the machine group " + name + ".");
     }
@@ -664,10 +661,9 @@ public final class Promotion {
     choice.founders().forEach(it -> ids.put(it.node().name(), it.directory()));
     var all =
         nodes.stream()
-            .map(
-                it ->
-                    new NewCluster.Directory(
-                        ids.getOrDefault(it.node(), it.id()), it.node(), it.zone()))
+            .map(it ->
+                new NewCluster.Directory(
+                    ids.getOrDefault(it.node(), it.id()), it.node(), it.zone()))
             .toList();
     var founders = all.stream().filter(it -> ids.containsKey(it.node())).toList();
     var state = choice.state();

@@ -223,14 +223,13 @@ public record StandbyCoordination(ObjectStore store) {
 
   Plan requirePlan() {
     return plan()
-        .orElseThrow(
-            () ->
-                new BackupException(
-                    BackupException.Reason.REFUSED,
-                    "["
-                        + store
-                        + "] has no standby. Start its nodes with `pekko-raft backup restore"
-                        + " --follow`. If they were given --coordination, add it here too."));
+        .orElseThrow(() ->
+            new BackupException(
+                BackupException.Reason.REFUSED,
+                "["
+                    + store
+                    + "] has no standby. Start its nodes with `pekko-raft backup restore"
+                    + " --follow`. If they were given --coordination, add it here too."));
   }
 
   /**
@@ -317,13 +316,10 @@ public record StandbyCoordination(ObjectStore store) {
       read("node-" + number, Node.class).ifPresent(node -> nodes.put(number, node));
     }
     var announced = List.copyOf(nodes.values());
-    nodes.replaceAll(
-        (number, node) ->
-            Collections.frequency(announced, node) == 1
-                ? node
-                : read("report-" + number, StandbyReport.class)
-                    .map(StandbyReport::node)
-                    .orElse(node));
+    nodes.replaceAll((number, node) ->
+        Collections.frequency(announced, node) == 1
+            ? node
+            : read("report-" + number, StandbyReport.class).map(StandbyReport::node).orElse(node));
     return nodes;
   }
 
@@ -406,11 +402,10 @@ public record StandbyCoordination(ObjectStore store) {
 
   private <T> T createOrRead(String name, T value, Class<T> type) {
     return read(name, type)
-        .or(
-            () ->
-                store.create(FOLDER + name, RecordJson.write(value))
-                    ? Optional.of(value)
-                    : read(name, type))
+        .or(() ->
+            store.create(FOLDER + name, RecordJson.write(value))
+                ? Optional.of(value)
+                : read(name, type))
         .orElseThrow(() -> store.failure(FOLDER + name, new IOException("it has vanished")));
   }
 

@@ -346,19 +346,18 @@ final class StandbyDirectory implements AutoCloseable {
    */
   void requireSource(long cluster) {
     var file = NodeFile.in(staged.toString(), SOURCE, Long.class);
-    onDisk(
-        () -> {
-          var saved = file.read();
-          if (saved.isEmpty()) {
-            file.write(cluster);
-          } else if (saved.get() != cluster) {
-            throw new IllegalStateException(
-                "["
-                    + path
-                    + "] has the data of another cluster. Check the archive's location, or empty"
-                    + " the directory.");
-          }
-        });
+    onDisk(() -> {
+      var saved = file.read();
+      if (saved.isEmpty()) {
+        file.write(cluster);
+      } else if (saved.get() != cluster) {
+        throw new IllegalStateException(
+            "["
+                + path
+                + "] has the data of another cluster. Check the archive's location, or empty"
+                + " the directory.");
+      }
+    });
   }
 
   /** Returns the subdirectory in which the {@link StandbyReplay} keeps its databases. */
@@ -377,17 +376,16 @@ final class StandbyDirectory implements AutoCloseable {
    * directory already has exactly these snapshots.
    */
   void keep(SavedSnapshots snapshots) {
-    onDisk(
-        () -> {
-          deleteOtherSnapshots();
-          if (!note.snapshots().equals(Optional.of(snapshots))) {
-            var name = SNAPSHOTS + randomId();
-            DataDirectory.create(staged.resolve(name));
-            snapshots.copy(archive, new DirectoryStore(staged.resolve(name)));
-            save(note.withSnapshots(snapshots, name));
-            deleteOtherSnapshots();
-          }
-        });
+    onDisk(() -> {
+      deleteOtherSnapshots();
+      if (!note.snapshots().equals(Optional.of(snapshots))) {
+        var name = SNAPSHOTS + randomId();
+        DataDirectory.create(staged.resolve(name));
+        snapshots.copy(archive, new DirectoryStore(staged.resolve(name)));
+        save(note.withSnapshots(snapshots, name));
+        deleteOtherSnapshots();
+      }
+    });
   }
 
   /**
@@ -402,17 +400,16 @@ final class StandbyDirectory implements AutoCloseable {
           .ifPresent(it -> it.open(new DirectoryStore(staged.resolve(note.snapshotsIn()))));
       return Optional.empty();
     } catch (BackupException e) {
-      onDisk(
-          () ->
-              save(
-                  new Note(
-                      note.id(),
-                      Optional.empty(),
-                      "",
-                      note.token(),
-                      false,
-                      note.run(),
-                      Optional.empty())));
+      onDisk(() ->
+          save(
+              new Note(
+                  note.id(),
+                  Optional.empty(),
+                  "",
+                  note.token(),
+                  false,
+                  note.run(),
+                  Optional.empty())));
       return Optional.of("A snapshot of a group in [" + staged + "] is corrupt or missing.");
     }
   }
@@ -442,12 +439,11 @@ final class StandbyDirectory implements AutoCloseable {
     var self = List.of(new NewCluster.Directory(id, "", ""));
     var shape = new NewCluster.Shape(1, 1, /* isCluster= */ true, Map.of());
     var cluster = NewCluster.draw(shape, format, now, self, self, SavedSnapshots.NONE);
-    onDisk(
-        () -> {
-          DataDirectory.deleteTree(rehearsal);
-          RestoredPeers.write(cluster, id, rehearsal, Map.of(), founders);
-          DataDirectory.deleteTree(rehearsal);
-        });
+    onDisk(() -> {
+      DataDirectory.deleteTree(rehearsal);
+      RestoredPeers.write(cluster, id, rehearsal, Map.of(), founders);
+      DataDirectory.deleteTree(rehearsal);
+    });
   }
 
   private void writePeers(NewCluster cluster, String id, Map<String, RestoredSnapshot> snapshots)
@@ -494,11 +490,10 @@ final class StandbyDirectory implements AutoCloseable {
     data.finish(decision.highestOffset(), decision.cluster().time());
     var copies =
         note.run().isPresent() ? archive : new DirectoryStore(staged.resolve(note.snapshotsIn()));
-    onDisk(
-        () -> {
-          writePeers(decision.cluster(), id(), decision.state().snapshots().open(copies));
-          save(note.preparedFor(decision.cluster()));
-        });
+    onDisk(() -> {
+      writePeers(decision.cluster(), id(), decision.state().snapshots().open(copies));
+      save(note.preparedFor(decision.cluster()));
+    });
   }
 
   /**
@@ -528,11 +523,10 @@ final class StandbyDirectory implements AutoCloseable {
    */
   void prepareWithoutData(NewCluster cluster) {
     var other = Note.first(note.run());
-    onDisk(
-        () -> {
-          writePeers(cluster, other.id(), Map.of());
-          save(other.preparedFor(cluster));
-        });
+    onDisk(() -> {
+      writePeers(cluster, other.id(), Map.of());
+      save(other.preparedFor(cluster));
+    });
   }
 
   /**
@@ -594,16 +588,15 @@ final class StandbyDirectory implements AutoCloseable {
    * files, so that a node can start. The databases must be closed.
    */
   void publish() {
-    onDisk(
-        () -> {
-          for (var entry : entriesOf(result)) {
-            Files.move(entry, path.resolve(entry.getFileName()));
-          }
-          DataDirectory.sync(path);
-          markIn(path).write(originOf(archive, note.run()));
-          close();
-          deleteStaged(path);
-        });
+    onDisk(() -> {
+      for (var entry : entriesOf(result)) {
+        Files.move(entry, path.resolve(entry.getFileName()));
+      }
+      DataDirectory.sync(path);
+      markIn(path).write(originOf(archive, note.run()));
+      close();
+      deleteStaged(path);
+    });
   }
 
   /**
@@ -611,15 +604,14 @@ final class StandbyDirectory implements AutoCloseable {
    * be closed.
    */
   void discard() {
-    onDisk(
-        () -> {
-          // Delete the note first, so that a later process cannot resume from partially deleted
-          // files.
-          Files.deleteIfExists(noteFile.file().path());
-          DataDirectory.sync(staged);
-          close();
-          deleteStaged(path);
-        });
+    onDisk(() -> {
+      // Delete the note first, so that a later process cannot resume from partially deleted
+      // files.
+      Files.deleteIfExists(noteFile.file().path());
+      DataDirectory.sync(staged);
+      close();
+      deleteStaged(path);
+    });
   }
 
   private static void deleteStaged(Path path) throws IOException {

@@ -108,11 +108,10 @@ public final class EventRouter implements EventClient {
     placement.clusterVerified().thenRun(this::releaseHeld);
     placement
         .refused()
-        .thenAccept(
-            reason -> {
-              refusal = reason;
-              releaseHeld();
-            });
+        .thenAccept(reason -> {
+          refusal = reason;
+          releaseHeld();
+        });
   }
 
   private ActorRef<WriterClient.Message> spawnClient(int number) {

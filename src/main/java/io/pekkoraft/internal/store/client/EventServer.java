@@ -68,13 +68,11 @@ public final class EventServer implements NodeService {
     placement
         .node()
         .map(node -> new ClockedCalls(node, SERVICE))
-        .ifPresent(
-            calls ->
-                placement
-                    .placed()
-                    .thenRun(
-                        () ->
-                            calls.serve(new EventServer(system, placement, writers, projections))));
+        .ifPresent(calls ->
+            placement
+                .placed()
+                .thenRun(
+                    () -> calls.serve(new EventServer(system, placement, writers, projections))));
   }
 
   @Override
@@ -88,11 +86,10 @@ public final class EventServer implements NodeService {
     return transfers
         .answer(content, earlierParts)
         .thenApply(StatusReply::success)
-        .exceptionallyCompose(
-            failure ->
-                ExceptionCauses.unwrapped(failure) instanceof RaftException refusal
-                    ? CompletableFuture.completedStage(StatusReply.error(refusal))
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            ExceptionCauses.unwrapped(failure) instanceof RaftException refusal
+                ? CompletableFuture.completedStage(StatusReply.error(refusal))
+                : CompletableFuture.failedStage(failure));
   }
 
   private CompletionStage<ByteString> submit(

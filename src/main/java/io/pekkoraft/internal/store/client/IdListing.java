@@ -134,14 +134,13 @@ public final class IdListing {
     var nextGroup = layout.lastSliceOf(layout.numberOfSlice(slice)) + 1;
     return client
         .ask(new ListIds(slice, nextGroup - 1, prefix, after, MAX_IDS_PER_REQUEST), timeout)
-        .thenCompose(
-            ids -> {
-              ids.stream().filter(filter).limit(limit - page.size()).forEach(page::add);
-              if (ids.size() < MAX_IDS_PER_REQUEST) {
-                return fill(page, nextGroup, "", limit, maxRead);
-              }
-              var last = ids.get(ids.size() - 1).persistenceId();
-              return fill(page, Slices.sliceOf(last), last, limit, maxRead - ids.size());
-            });
+        .thenCompose(ids -> {
+          ids.stream().filter(filter).limit(limit - page.size()).forEach(page::add);
+          if (ids.size() < MAX_IDS_PER_REQUEST) {
+            return fill(page, nextGroup, "", limit, maxRead);
+          }
+          var last = ids.get(ids.size() - 1).persistenceId();
+          return fill(page, Slices.sliceOf(last), last, limit, maxRead - ids.size());
+        });
   }
 }

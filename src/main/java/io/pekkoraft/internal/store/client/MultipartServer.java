@@ -167,12 +167,11 @@ final class MultipartServer {
     CompletionStage<byte[]> execute(byte[] whole, Consumer<byte[]> earlierParts) {
       return CompletableFuture.completedStage(whole)
           .thenCompose(bytes -> handler.handle(bytes, this::reserve, earlierParts))
-          .whenComplete(
-              (result, failure) -> {
-                if (failure != null || result.size() <= PART_BYTES) {
-                  close();
-                }
-              })
+          .whenComplete((result, failure) -> {
+            if (failure != null || result.size() <= PART_BYTES) {
+              close();
+            }
+          })
           .thenApply(
               result -> result.size() <= PART_BYTES ? result.toArrayUnsafe() : announce(result));
     }

@@ -64,18 +64,17 @@ public final class PayloadCodec {
    */
   public CompletableFuture<Payload> encodeAsync(Object value, Consumer<Object> onReadBack) {
     return start(() -> withTransportInformation(() -> write(value, onReadBack)))
-        .exceptionally(
-            failure -> {
-              var described = new ApplicationFailure(ExceptionCauses.unwrapped(failure));
-              throw new CommandRefused(
-                  CommandRefused.Reason.NOT_SERIALIZABLE,
-                  value.getClass().getName()
-                      + " can't be serialized and read back ("
-                      + described.getMessage()
-                      + "). Make it a record that implements CborSerializable, or bind a serializer"
-                      + " to its class.",
-                  described.getCause());
-            });
+        .exceptionally(failure -> {
+          var described = new ApplicationFailure(ExceptionCauses.unwrapped(failure));
+          throw new CommandRefused(
+              CommandRefused.Reason.NOT_SERIALIZABLE,
+              value.getClass().getName()
+                  + " can't be serialized and read back ("
+                  + described.getMessage()
+                  + "). Make it a record that implements CborSerializable, or bind a serializer"
+                  + " to its class.",
+              described.getCause());
+        });
   }
 
   private CompletionStage<Payload> write(Object value, Consumer<Object> onReadBack) {
@@ -120,14 +119,12 @@ public final class PayloadCodec {
   public CompletableFuture<Object> decodeAsync(Payload payload) {
     var bytes = payload.bytes().toArray();
     var serializer = serialization.serializerByIdentity().get(payload.serializerId());
-    return start(
-        () ->
-            serializer.isDefined() && serializer.get() instanceof AsyncSerializer async
-                ? toJava(
-                    withTransportInformation(
-                        () -> async.fromBinaryAsync(bytes, payload.manifest())))
-                : CompletableFuture.completedFuture(
-                    deserializer.read(bytes, payload.serializerId(), payload.manifest())));
+    return start(() ->
+        serializer.isDefined() && serializer.get() instanceof AsyncSerializer async
+            ? toJava(
+                withTransportInformation(() -> async.fromBinaryAsync(bytes, payload.manifest())))
+            : CompletableFuture.completedFuture(
+                deserializer.read(bytes, payload.serializerId(), payload.manifest())));
   }
 
   private <R> R withTransportInformation(Supplier<R> call) {
@@ -179,10 +176,9 @@ public final class PayloadCodec {
   public UnaryOperator<Payload> editTo(int serializerId, String manifest, JsonNode json) {
     var mapper =
         mapperOf(serializerId)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "Serializer " + serializerId + " does not write JSON."));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "Serializer " + serializerId + " does not write JSON."));
     return old -> {
       var tree =
           JsonEdit.apply(PayloadJson.readExactly(mapper, old), json, PayloadJson.isBinary(mapper));

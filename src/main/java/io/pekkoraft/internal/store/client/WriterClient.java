@@ -103,10 +103,9 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
    */
   public static Behavior<Message> create(ClientSetup setup, EventTransport transport, int groups) {
     Behavior<Message> started =
-        Behaviors.setup(
-            context ->
-                Behaviors.withTimers(
-                    timers -> new WriterClient(context, timers, setup, transport, groups)));
+        Behaviors.setup(context ->
+            Behaviors.withTimers(
+                timers -> new WriterClient(context, timers, setup, transport, groups)));
     // Resume after an exception. If the exception has dropped a request, its caller does not wait
     // forever, because the EventRouter, which passes the requests to this actor, has its own
     // timeout.

@@ -115,18 +115,16 @@ final class WriterLink implements EventTransport {
                     .thenApply(StatusReply::getValue),
             executor)
         .send(content)
-        .whenComplete(
-            (lastPart, failure) -> {
-              if (failure != null) {
-                list.failRest(failure);
-                return;
-              }
-              ListFormat.readPart(format, lastPart, list);
-              if (!list.hasEnded()) {
-                list.failRest(
-                    new OutcomeUnknown("A part of the reply of " + address + " was lost."));
-              }
-            });
+        .whenComplete((lastPart, failure) -> {
+          if (failure != null) {
+            list.failRest(failure);
+            return;
+          }
+          ListFormat.readPart(format, lastPart, list);
+          if (!list.hasEnded()) {
+            list.failRest(new OutcomeUnknown("A part of the reply of " + address + " was lost."));
+          }
+        });
   }
 
   private RequestSender senderOf(EventRequest<?> request) {

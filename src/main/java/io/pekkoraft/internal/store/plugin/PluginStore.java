@@ -225,14 +225,13 @@ public final class PluginStore implements ApplicationValues {
   public static <R> scala.concurrent.Future<R> toScala(CompletionStage<R> stage) {
     var promise = scala.concurrent.Promise.<R>apply();
     stage.whenComplete(
-        TraceContext.wrap(
-            (result, failure) -> {
-              if (failure == null) {
-                promise.success(result);
-              } else {
-                promise.failure(ExceptionCauses.unwrapped(failure));
-              }
-            }));
+        TraceContext.wrap((result, failure) -> {
+          if (failure == null) {
+            promise.success(result);
+          } else {
+            promise.failure(ExceptionCauses.unwrapped(failure));
+          }
+        }));
     return promise.future();
   }
 }

@@ -172,11 +172,10 @@ public final class RecoveryPrefetch {
     }
     remove(prefetch);
     return Optional.of(prefetch.page)
-        .filter(
-            page ->
-                range.fromSequenceNr() == prefetch.fromSequenceNr
-                    && range.toSequenceNr() == page.highestSequenceNr()
-                    && range.max() >= page.events().size());
+        .filter(page ->
+            range.fromSequenceNr() == prefetch.fromSequenceNr
+                && range.toSequenceNr() == page.highestSequenceNr()
+                && range.max() >= page.events().size());
   }
 
   /**

@@ -174,11 +174,10 @@ public final class FeedReader {
    */
   public CompletionStage<List<Entry>> next() {
     var entries = new CompletableFuture<List<Entry>>();
-    readers.host.execute(
-        () -> {
-          demand = entries;
-          advance();
-        });
+    readers.host.execute(() -> {
+      demand = entries;
+      advance();
+    });
     return entries;
   }
 
@@ -224,15 +223,14 @@ public final class FeedReader {
         .orElseThrow()
         .get()
         .whenComplete(
-            readers.host.asTask(
-                (recorded, cause) -> {
-                  openGaps--;
-                  if (cause == null) {
-                    advance();
-                  } else {
-                    finish(ExceptionCauses.unwrapped(cause));
-                  }
-                }));
+            readers.host.asTask((recorded, cause) -> {
+              openGaps--;
+              if (cause == null) {
+                advance();
+              } else {
+                finish(ExceptionCauses.unwrapped(cause));
+              }
+            }));
   }
 
   /** Starts reading from the given groups, which store the slices of the query's feeds. */

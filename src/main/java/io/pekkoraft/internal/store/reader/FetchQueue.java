@@ -31,11 +31,10 @@ final class FetchQueue {
       var next = waiting.iterator().next();
       waiting.remove(next);
       free--;
-      next.fetch(
-          () -> {
-            free++;
-            startNext();
-          });
+      next.fetch(() -> {
+        free++;
+        startNext();
+      });
     }
   }
 }

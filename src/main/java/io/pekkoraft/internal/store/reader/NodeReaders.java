@@ -137,12 +137,11 @@ public final class NodeReaders {
 
   private FeedReader start(FeedReader reader) {
     open.add(reader);
-    host.execute(
-        () -> {
-          if (!reader.hasEnded()) {
-            reader.join(groupsOf(reader.query().firstFeed()));
-          }
-        });
+    host.execute(() -> {
+      if (!reader.hasEnded()) {
+        reader.join(groupsOf(reader.query().firstFeed()));
+      }
+    });
     return reader;
   }
 
@@ -162,11 +161,10 @@ public final class NodeReaders {
   public CompletionStage<Long> currentOffset() {
     return highest(
             slice -> client.ask(Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
-        .thenCompose(
-            end ->
-                layout.count() == 1
-                    ? CompletableFuture.completedStage(end)
-                    : highest(slice -> awaitWatermark(slice, end)));
+        .thenCompose(end ->
+            layout.count() == 1
+                ? CompletableFuture.completedStage(end)
+                : highest(slice -> awaitWatermark(slice, end)));
   }
 
   private CompletionStage<Long> highest(IntFunction<CompletionStage<Long>> ofSlice) {
@@ -179,11 +177,10 @@ public final class NodeReaders {
   private CompletionStage<Long> awaitWatermark(int slice, long offset) {
     return client
         .ask(Watch.until(slice, offset), timeout)
-        .thenCompose(
-            progress ->
-                progress.watermark() >= offset
-                    ? CompletableFuture.completedStage(offset)
-                    : awaitWatermark(slice, offset));
+        .thenCompose(progress ->
+            progress.watermark() >= offset
+                ? CompletableFuture.completedStage(offset)
+                : awaitWatermark(slice, offset));
   }
 
   private List<GroupWatch> groupsOf(Feed feed) {
@@ -214,12 +211,11 @@ public final class NodeReaders {
     client
         .ask(request, timeout)
         .whenComplete(
-            host.asTask(
-                (result, failure) -> {
-                  if (watched == groups) {
-                    callback.accept(result, failure);
-                  }
-                }));
+            host.asTask((result, failure) -> {
+              if (watched == groups) {
+                callback.accept(result, failure);
+              }
+            }));
   }
 
   static void warnOfOutage(Throwable failure) {

@@ -103,11 +103,10 @@ final class LiveDatabase {
    * the replica's lock.
    */
   void change(Consumer<ReplicaDatabase> change) {
-    latch.guard(
-        () -> {
-          Invariant.checkHeld(replicaLock);
-          change.accept(database);
-        });
+    latch.guard(() -> {
+      Invariant.checkHeld(replicaLock);
+      change.accept(database);
+    });
   }
 
   /**
@@ -147,10 +146,9 @@ final class LiveDatabase {
 
   /** Like {@link #inspect}, for a task without a result. */
   void check(Consumer<StorageEngine> task) {
-    inspect(
-        engine -> {
-          task.accept(engine);
-          return engine;
-        });
+    inspect(engine -> {
+      task.accept(engine);
+      return engine;
+    });
   }
 }

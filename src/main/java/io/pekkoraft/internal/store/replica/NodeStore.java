@@ -38,15 +38,14 @@ import org.apache.pekko.actor.typed.Extension;
  */
 public final class NodeStore implements Extension, AutoCloseable {
   private static final ExtensionKey<NodeStore> ID =
-      new ExtensionKey<>(
-          system ->
-              system
-                  .classicSystem()
-                  .settings()
-                  .setup()
-                  .get(Provided.class)
-                  .map(provided -> provided.store.get())
-                  .orElseGet(() -> StoreRuntime.start(system)));
+      new ExtensionKey<>(system ->
+          system
+              .classicSystem()
+              .settings()
+              .setup()
+              .get(Provided.class)
+              .map(provided -> provided.store.get())
+              .orElseGet(() -> StoreRuntime.start(system)));
 
   private static final String SCRUB = "SCRUB";
 
@@ -250,10 +249,9 @@ public final class NodeStore implements Extension, AutoCloseable {
   public long scrubBytes(int compared) {
     return replicas().stream()
         .map(replica -> replica.files().size())
-        .mapToLong(
-            it ->
-                it.fileBytes()
-                    + compared * (it.uncompressedBytes() + it.keys() * PinnedHandle.KEY_COST))
+        .mapToLong(it ->
+            it.fileBytes()
+                + compared * (it.uncompressedBytes() + it.keys() * PinnedHandle.KEY_COST))
         .sum();
   }
 

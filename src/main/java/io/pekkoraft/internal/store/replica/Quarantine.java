@@ -146,14 +146,13 @@ public final class Quarantine {
    */
   Optional<String> problemOf(Path database) {
     return damageOf(database)
-        .map(
-            reason ->
-                "A replica in its event store has stopped, because the replica's files are marked"
-                    + " as damaged: "
-                    + reason
-                    + ". See "
-                    + GUIDE
-                    + ".");
+        .map(reason ->
+            "A replica in its event store has stopped, because the replica's files are marked"
+                + " as damaged: "
+                + reason
+                + ". See "
+                + GUIDE
+                + ".");
   }
 
   public List<Entry> entries() {

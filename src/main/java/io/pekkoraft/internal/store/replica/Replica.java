@@ -394,11 +394,10 @@ public final class Replica implements ReplicaStore {
 
   private void append(LiveDatabase liveDatabase, List<ReplicaDatabase.Batch> batches) {
     var database = liveDatabase.database;
-    liveDatabase.change(
-        it -> {
-          checkContinues(it.record(), batches);
-          it.append(batches, retention.hasReaders());
-        });
+    liveDatabase.change(it -> {
+      checkContinues(it.record(), batches);
+      it.append(batches, retention.hasReaders());
+    });
     if (retention.giveUpIfTooLarge(database.backlog(), database.record().lastBatch())) {
       releaseUnneeded(liveDatabase);
     }
@@ -470,17 +469,16 @@ public final class Replica implements ReplicaStore {
   private <T> CompletionStage<T> onReaderThread(Workload workload, Supplier<T> read) {
     var result = new CompletableFuture<T>();
     readers(workload)
-        .execute(
-            () -> {
-              T value;
-              try {
-                value = read.get();
-              } catch (RuntimeException | Error e) {
-                result.completeExceptionally(e);
-                return;
-              }
-              result.complete(value);
-            });
+        .execute(() -> {
+          T value;
+          try {
+            value = read.get();
+          } catch (RuntimeException | Error e) {
+            result.completeExceptionally(e);
+            return;
+          }
+          result.complete(value);
+        });
     return result;
   }
 
@@ -509,12 +507,11 @@ public final class Replica implements ReplicaStore {
    * afterwards, so that it can be compared with other replicas at a later batch.
    */
   public PinnedHandle pinAndRecord() {
-    return locked(
-        () -> {
-          var handle = pin();
-          recordingHandles.add(handle);
-          return handle;
-        });
+    return locked(() -> {
+      var handle = pin();
+      recordingHandles.add(handle);
+      return handle;
+    });
   }
 
   // Retained batches.
@@ -557,14 +554,13 @@ public final class Replica implements ReplicaStore {
    * a loss of quorum, and the archive may not have stored any batch under that id yet.
    */
   void releaseArchived(List<BatchPosition> archived) {
-    runLocked(
-        () -> {
-          for (var liveDatabase : working().stream().toList()) {
-            var own = archived.stream().filter(it -> isOfGroup(liveDatabase, it)).findFirst();
-            retention.archived(own.map(BatchPosition::batch).orElse(0L));
-            releaseUnneeded(liveDatabase);
-          }
-        });
+    runLocked(() -> {
+      for (var liveDatabase : working().stream().toList()) {
+        var own = archived.stream().filter(it -> isOfGroup(liveDatabase, it)).findFirst();
+        retention.archived(own.map(BatchPosition::batch).orElse(0L));
+        releaseUnneeded(liveDatabase);
+      }
+    });
   }
 
   private void releaseUnneeded(LiveDatabase liveDatabase) {
@@ -644,20 +640,18 @@ public final class Replica implements ReplicaStore {
    * change this replica's data until {@link #switchToCopy} is called.
    */
   public UnfinishedCopy beginCopy(Checkpoint checkpoint) {
-    return locked(
-        () -> {
-          binding().requireOwnGroup(checkpoint);
-          // Schedule an erasure, because the received files keep their data even if the group
-          // deletes that data later. A resumed copy needs no second erasure. The erasure that was
-          // scheduled when the copy began is still pending, because an erasure completes only after
-          // the copy has finished or has been discarded.
-          if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
-            node.onDropped()
-                .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
-          }
-          copy = Optional.of(UnfinishedCopy.begin(files, directory.copy(), checkpoint));
-          return copy.get();
-        });
+    return locked(() -> {
+      binding().requireOwnGroup(checkpoint);
+      // Schedule an erasure, because the received files keep their data even if the group
+      // deletes that data later. A resumed copy needs no second erasure. The erasure that was
+      // scheduled when the copy began is still pending, because an erasure completes only after
+      // the copy has finished or has been discarded.
+      if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
+        node.onDropped().accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
+      }
+      copy = Optional.of(UnfinishedCopy.begin(files, directory.copy(), checkpoint));
+      return copy.get();
+    });
   }
 
   /**
@@ -666,11 +660,10 @@ public final class Replica implements ReplicaStore {
    * {@link #discardCopy}), even after {@link #switchToCopy}.
    */
   public Optional<Checkpoint> unfinishedCopy() {
-    return locked(
-        () -> {
-          existing();
-          return copy.map(UnfinishedCopy::checkpoint);
-        });
+    return locked(() -> {
+      existing();
+      return copy.map(UnfinishedCopy::checkpoint);
+    });
   }
 
   /**
@@ -686,14 +679,13 @@ public final class Replica implements ReplicaStore {
    * This method is idempotent.
    */
   public void discardCopy() {
-    runLocked(
-        () -> {
-          existing();
-          if (copy.isPresent() || !files.list(directory.copy()).isEmpty()) {
-            Checkpoint.deleteDirectory(files, directory.copy());
-            copy = Optional.empty();
-          }
-        });
+    runLocked(() -> {
+      existing();
+      if (copy.isPresent() || !files.list(directory.copy()).isEmpty()) {
+        Checkpoint.deleteDirectory(files, directory.copy());
+        copy = Optional.empty();
+      }
+    });
   }
 
   /**
@@ -705,18 +697,17 @@ public final class Replica implements ReplicaStore {
    *     to an earlier batch
    */
   public boolean switchToCopy() {
-    return locked(
-        () -> {
-          var complete = copy.orElseThrow(() -> new StoreException("The copy was discarded."));
-          binding().requireOwnGroup(complete.checkpoint());
-          var isNewer = binding().stored().lastBatch() < complete.checkpoint().position().batch();
-          if (isNewer) {
-            prepare(complete);
-            switchTo(directory.unused());
-          }
-          complete.keepOnly(List.of());
-          return isNewer;
-        });
+    return locked(() -> {
+      var complete = copy.orElseThrow(() -> new StoreException("The copy was discarded."));
+      binding().requireOwnGroup(complete.checkpoint());
+      var isNewer = binding().stored().lastBatch() < complete.checkpoint().position().batch();
+      if (isNewer) {
+        prepare(complete);
+        switchTo(directory.unused());
+      }
+      complete.keepOnly(List.of());
+      return isNewer;
+    });
   }
 
   /**
@@ -741,13 +732,12 @@ public final class Replica implements ReplicaStore {
 
   private void switchTo(Path prepared) {
     var old = existingOrNew();
-    old.latch.guard(
-        () -> {
-          node.onDropped().accept(erasureOf(old), old.database.record().lastBatch() > 0);
-          open(directory.promote(prepared), old.latch);
-          old.retire();
-          directory.cleanUp();
-        });
+    old.latch.guard(() -> {
+      node.onDropped().accept(erasureOf(old), old.database.record().lastBatch() > 0);
+      open(directory.promote(prepared), old.latch);
+      old.retire();
+      directory.cleanUp();
+    });
     waiters.stored(live.orElseThrow().database.record().lastBatch());
   }
 
@@ -765,23 +755,22 @@ public final class Replica implements ReplicaStore {
       throw new IllegalArgumentException(
           "The batches after batch " + after.batch() + " have a wrong digest.");
     }
-    return locked(
-        () -> {
-          // Take the group id from the peer, because the record of an empty replica has no group
-          // id.
-          var group = binding().group();
-          var fence = binding().stored().fence();
-          if (!BatchPosition.of(group.value(), fence).equals(after)) {
-            return false;
-          }
-          var batches = new ArrayList<ReplicaDatabase.Batch>();
-          for (var mutations : page.batches()) {
-            fence = fence.after(mutations);
-            batches.add(new ReplicaDatabase.Batch(group, fence, mutations));
-          }
-          append(existingOrNew(), batches);
-          return true;
-        });
+    return locked(() -> {
+      // Take the group id from the peer, because the record of an empty replica has no group
+      // id.
+      var group = binding().group();
+      var fence = binding().stored().fence();
+      if (!BatchPosition.of(group.value(), fence).equals(after)) {
+        return false;
+      }
+      var batches = new ArrayList<ReplicaDatabase.Batch>();
+      for (var mutations : page.batches()) {
+        fence = fence.after(mutations);
+        batches.add(new ReplicaDatabase.Batch(group, fence, mutations));
+      }
+      append(existingOrNew(), batches);
+      return true;
+    });
   }
 
   // Verification and damaged data.
@@ -809,11 +798,10 @@ public final class Replica implements ReplicaStore {
    * has failed.
    */
   public void confirm(long databaseNumber, Instant time) {
-    runLocked(
-        () ->
-            working()
-                .filter(it -> it.number == databaseNumber)
-                .ifPresent(it -> it.change(db -> db.replace(db.record().scrubbedAt(time)))));
+    runLocked(() ->
+        working()
+            .filter(it -> it.number == databaseNumber)
+            .ifPresent(it -> it.change(db -> db.replace(db.record().scrubbedAt(time)))));
   }
 
   @Override
@@ -838,17 +826,15 @@ public final class Replica implements ReplicaStore {
    *     files until an operator allows their deletion or an erasure requires it
    */
   public void markDamaged(long databaseNumber, String reason, boolean isOutvoted) {
-    runLocked(
-        () -> {
-          for (var damaged :
-              existing().filter(it -> it.number == databaseNumber).stream().toList()) {
-            if (isOutvoted) {
-              node.onDropped().accept(erasureOf(damaged), false);
-              node.quarantine().markOutvoted(directory.databasePath(databaseNumber));
-            }
-            damaged.change(it -> damaged.latch.fail(it.engine().markDamaged(reason)));
-          }
-        });
+    runLocked(() -> {
+      for (var damaged : existing().filter(it -> it.number == databaseNumber).stream().toList()) {
+        if (isOutvoted) {
+          node.onDropped().accept(erasureOf(damaged), false);
+          node.quarantine().markOutvoted(directory.databasePath(databaseNumber));
+        }
+        damaged.change(it -> damaged.latch.fail(it.engine().markDamaged(reason)));
+      }
+    });
   }
 
   /**
@@ -896,12 +882,11 @@ public final class Replica implements ReplicaStore {
   }
 
   void endErasure(LiveDatabase liveDatabase) {
-    runLocked(
-        () -> {
-          if (!liveDatabase.isRetired()) {
-            liveDatabase.change(ReplicaDatabase::endErasure);
-          }
-        });
+    runLocked(() -> {
+      if (!liveDatabase.isRetired()) {
+        liveDatabase.change(ReplicaDatabase::endErasure);
+      }
+    });
     liveDatabase.persist(StorageEngine::flush);
   }
 
@@ -928,11 +913,10 @@ public final class Replica implements ReplicaStore {
    */
   boolean compactDeletions(boolean isUrgent) {
     var due =
-        locked(
-            () ->
-                working()
-                    .filter(it -> checkpoints.ids().isEmpty())
-                    .filter(it -> it.database.takeDeletions(isUrgent)));
+        locked(() ->
+            working()
+                .filter(it -> checkpoints.ids().isEmpty())
+                .filter(it -> it.database.takeDeletions(isUrgent)));
     due.ifPresent(it -> it.persist(engine -> engine.compact(DATA)));
     return due.isPresent();
   }
@@ -953,39 +937,37 @@ public final class Replica implements ReplicaStore {
    */
   Fence reassign(GroupId newGroup, boolean hasMissedData) {
     var fence =
-        locked(
-            () -> {
-              var stored = stored();
-              if (hasMissedData) {
-                node.quarantine().requireEmpty(group, peer);
-              }
-              discardCopy();
-              if (stored.lastBatch() > 0) {
-                live.orElseThrow().change(it -> it.reassign(newGroup, stored.fence()));
-                retention.archived(0);
-              }
-              return stored.fence();
-            });
+        locked(() -> {
+          var stored = stored();
+          if (hasMissedData) {
+            node.quarantine().requireEmpty(group, peer);
+          }
+          discardCopy();
+          if (stored.lastBatch() > 0) {
+            live.orElseThrow().change(it -> it.reassign(newGroup, stored.fence()));
+            retention.archived(0);
+          }
+          return stored.fence();
+        });
     flush();
     return fence;
   }
 
   /** Durably deletes the replica's database and any unfinished copy. The peer must have stopped. */
   void erase() {
-    runLocked(
-        () -> {
-          var removed = upToDate();
-          discardCopy();
-          try {
-            node.onDropped().accept(removed.flatMap(Replica::erasureOf), true);
-            live = Optional.empty();
-            removed.ifPresent(LiveDatabase::retire);
-            removed.ifPresent(it -> directory.remove(it.number));
-            directory.deleteIfEmpty();
-          } finally {
-            detach();
-          }
-        });
+    runLocked(() -> {
+      var removed = upToDate();
+      discardCopy();
+      try {
+        node.onDropped().accept(removed.flatMap(Replica::erasureOf), true);
+        live = Optional.empty();
+        removed.ifPresent(LiveDatabase::retire);
+        removed.ifPresent(it -> directory.remove(it.number));
+        directory.deleteIfEmpty();
+      } finally {
+        detach();
+      }
+    });
   }
 
   /**

@@ -84,18 +84,17 @@ final class ReplicaDatabase implements AutoCloseable {
     if (batches.isEmpty()) {
       return;
     }
-    engine.write(
-        changes -> {
-          for (var batch : batches) {
-            addData(batch.mutations(), changes);
-            if (isRetained) {
-              backlog.add(batch.fence(), batch.mutations(), changes);
-            }
-          }
-          var last = batches.get(batches.size() - 1);
-          record = record.at(last.group(), last.fence()).withErasureMark(erasureMark.oldest());
-          record.addTo(changes);
-        });
+    engine.write(changes -> {
+      for (var batch : batches) {
+        addData(batch.mutations(), changes);
+        if (isRetained) {
+          backlog.add(batch.fence(), batch.mutations(), changes);
+        }
+      }
+      var last = batches.get(batches.size() - 1);
+      record = record.at(last.group(), last.fence()).withErasureMark(erasureMark.oldest());
+      record.addTo(changes);
+    });
   }
 
   private void addData(Mutations batch, StorageEngine.Changes changes) {

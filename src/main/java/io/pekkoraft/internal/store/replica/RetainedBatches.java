@@ -132,14 +132,13 @@ public final class RetainedBatches {
       return;
     }
     var end = Math.min(batch, last) + 1;
-    engine.write(
-        changes -> {
-          if (end - first > MAX_SINGLE_DELETIONS) {
-            changes.deleteBefore(BATCHES, key(end));
-          } else {
-            LongStream.range(first, end).forEach(number -> changes.delete(BATCHES, key(number)));
-          }
-        });
+    engine.write(changes -> {
+      if (end - first > MAX_SINGLE_DELETIONS) {
+        changes.deleteBefore(BATCHES, key(end));
+      } else {
+        LongStream.range(first, end).forEach(number -> changes.delete(BATCHES, key(number)));
+      }
+    });
     try (var handle = engine.handle()) {
       beginAt(handle, end);
     }

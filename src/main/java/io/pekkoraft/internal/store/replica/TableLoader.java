@@ -61,14 +61,13 @@ public final class TableLoader implements AutoCloseable {
     if (replicasOf.apply(group).isEmpty()) {
       return;
     }
-    building.start(
-        () -> {
-          var table = open.computeIfAbsent(group, OpenTable::new);
-          table.add(puts);
-          if (table.bytes >= tableBytes) {
-            ingesting.start(open.remove(group)::ingest);
-          }
-        });
+    building.start(() -> {
+      var table = open.computeIfAbsent(group, OpenTable::new);
+      table.add(puts);
+      if (table.bytes >= tableBytes) {
+        ingesting.start(open.remove(group)::ingest);
+      }
+    });
   }
 
   /**

@@ -125,11 +125,10 @@ final class RocksEngine implements StorageEngine {
   }
 
   private void run(Action action) {
-    call(
-        () -> {
-          action.run();
-          return null;
-        });
+    call(() -> {
+      action.run();
+      return null;
+    });
   }
 
   private static byte[] key(KeySpace space, byte[] key) {
@@ -205,27 +204,25 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public List<StoredFile> checkpoint(Path target) {
-    return call(
-        () -> {
-          db.disableFileDeletions();
-          try {
-            return files.linkInto(target, liveFiles(), disk);
-          } finally {
-            db.enableFileDeletions();
-          }
-        });
+    return call(() -> {
+      db.disableFileDeletions();
+      try {
+        return files.linkInto(target, liveFiles(), disk);
+      } finally {
+        db.enableFileDeletions();
+      }
+    });
   }
 
   @Override
   public long estimateSize(KeySpace space) {
     try (var from = new Slice(key(space, FIRST));
         var to = new Slice(end(space))) {
-      return call(
-          () ->
-              db.getApproximateSizes(
-                      List.of(new Range(from, to)),
-                      SizeApproximationFlag.INCLUDE_FILES,
-                      SizeApproximationFlag.INCLUDE_MEMTABLES)[0]);
+      return call(() ->
+          db.getApproximateSizes(
+                  List.of(new Range(from, to)),
+                  SizeApproximationFlag.INCLUDE_FILES,
+                  SizeApproximationFlag.INCLUDE_MEMTABLES)[0]);
     }
   }
 
@@ -393,14 +390,13 @@ final class RocksEngine implements StorageEngine {
     }
 
     private void ifOpen(Action action) {
-      run(
-          () -> {
-            synchronized (this) {
-              if (tables.contains(this)) {
-                action.run();
-              }
-            }
-          });
+      run(() -> {
+        synchronized (this) {
+          if (tables.contains(this)) {
+            action.run();
+          }
+        }
+      });
     }
 
     @Override
@@ -473,25 +469,23 @@ final class RocksEngine implements StorageEngine {
 
     @Override
     public Optional<byte[]> get(KeySpace space, byte[] key) {
-      return call(
-          () -> {
-            requireOpen();
-            return Optional.ofNullable(db.get(read, key(space, key)));
-          });
+      return call(() -> {
+        requireOpen();
+        return Optional.ofNullable(db.get(read, key(space, key)));
+      });
     }
 
     @Override
     public List<Optional<byte[]>> multiGet(KeySpace space, List<byte[]> keys) {
-      return call(
-          () -> {
-            requireOpen();
-            var found = db.multiGetAsList(read, keys.stream().map(it -> key(space, it)).toList());
-            // Repeat each lookup that returned null, because RocksJava's multi-get also returns
-            // null for a key that it cannot read. A single lookup throws an exception in that case.
-            return IntStream.range(0, keys.size())
-                .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(space, keys.get(i))))
-                .toList();
-          });
+      return call(() -> {
+        requireOpen();
+        var found = db.multiGetAsList(read, keys.stream().map(it -> key(space, it)).toList());
+        // Repeat each lookup that returned null, because RocksJava's multi-get also returns
+        // null for a key that it cannot read. A single lookup throws an exception in that case.
+        return IntStream.range(0, keys.size())
+            .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(space, keys.get(i))))
+            .toList();
+      });
     }
 
     @Override
@@ -542,11 +536,10 @@ final class RocksEngine implements StorageEngine {
     }
 
     private boolean scan(RocksScan scan, BiPredicate<byte[], byte[]> visitor) {
-      return call(
-          () -> {
-            requireOpen();
-            return scan.run(db, read, visitor);
-          });
+      return call(() -> {
+        requireOpen();
+        return scan.run(db, read, visitor);
+      });
     }
 
     @Override

@@ -60,11 +60,10 @@ final class BacklogScanner {
     var end = WriterHandover.lastOffset(handle);
     var waiting =
         request.positions().stream()
-            .flatMap(
-                position -> {
-                  var to = Math.min(end, SourceBacklog.targetOf(position, request.upTo()));
-                  return oldestBehind(position, to, handle).stream();
-                });
+            .flatMap(position -> {
+              var to = Math.min(end, SourceBacklog.targetOf(position, request.upTo()));
+              return oldestBehind(position, to, handle).stream();
+            });
     return new SourceBacklog(end, waiting.toList());
   }
 
@@ -86,12 +85,11 @@ final class BacklogScanner {
     return names
         .flatMap(
             name -> new BacklogScanner(handle, feed).search(position, index, name, to).stream())
-        .reduce(
-            (one, other) ->
-                new Waiting(
-                    position,
-                    Math.min(one.timestamp(), other.timestamp()),
-                    Math.max(one.lastOffset(), other.lastOffset())));
+        .reduce((one, other) ->
+            new Waiting(
+                position,
+                Math.min(one.timestamp(), other.timestamp()),
+                Math.max(one.lastOffset(), other.lastOffset())));
   }
 
   private Optional<Waiting> search(Position position, FeedIndex index, String name, long to) {

@@ -83,11 +83,10 @@ final class EntityInspection {
     var stateOrTombstone = DurableStateRules.find(id, head, handle);
     var state = stateOrTombstone.filter(it -> it.blob().isPresent());
     state.ifPresent(it -> times.add(it.timestamp()));
-    stateOrTombstone.ifPresent(
-        it -> {
-          add(new FeedTopic(Kind.STATES_BY_TYPE, FeedIndex.typeOf(id)), it.offset());
-          add(new FeedTopic(Kind.STATES_BY_TAG, FeedIndex.name(id, it.tag())), it.offset());
-        });
+    stateOrTombstone.ifPresent(it -> {
+      add(new FeedTopic(Kind.STATES_BY_TYPE, FeedIndex.typeOf(id)), it.offset());
+      add(new FeedTopic(Kind.STATES_BY_TAG, FeedIndex.name(id, it.tag())), it.offset());
+    });
     return new EntityInventory(
         head.summary(id),
         version(),

@@ -186,12 +186,11 @@ public record GroupContent(ReadHandle handle) {
             Comparator.comparingInt(DeletionMark::slice)
                 .thenComparingLong(DeletionMark::removedAt)
                 .thenComparingInt(DeletionMark::topic));
-    unorderedRemovalMarks(
-        mark -> {
-          if (minSlice <= mark.slice() && mark.slice() <= maxSlice) {
-            marks.merge(mark, mark, HIGHER);
-          }
-        });
+    unorderedRemovalMarks(mark -> {
+      if (minSlice <= mark.slice() && mark.slice() <= maxSlice) {
+        marks.merge(mark, mark, HIGHER);
+      }
+    });
     return marks.values();
   }
 

@@ -249,9 +249,8 @@ public final class Keys {
 
   static List<byte[]> pieces(int slice, long blob, int count) {
     return IntStream.range(0, count)
-        .mapToObj(
-            index ->
-                begin('p', slice, Long.BYTES + Integer.BYTES).putLong(blob).putInt(index).array())
+        .mapToObj(index ->
+            begin('p', slice, Long.BYTES + Integer.BYTES).putLong(blob).putInt(index).array())
         .toList();
   }
 

@@ -96,11 +96,10 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     // delays no erasure.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
-    parts.forEach(
-        (group, part) -> {
-          writeMarker.filter(it -> part.size() > 0).ifPresent(part::writeMarker);
-          divided.put(group, part.build());
-        });
+    parts.forEach((group, part) -> {
+      writeMarker.filter(it -> part.size() > 0).ifPresent(part::writeMarker);
+      divided.put(group, part.build());
+    });
     return divided;
   }
 

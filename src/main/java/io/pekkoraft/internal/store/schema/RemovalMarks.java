@@ -175,10 +175,9 @@ final class RemovalMarks {
     private boolean hasTag(long removedAt, Feed tag) {
       var slice = Offsets.sliceOf(removedAt);
       return DeletionMarks.topicsOf(tag).stream()
-          .anyMatch(
-              topic ->
-                  topics.get(removedAt).contains(topic)
-                      || handle.get(Keys.removalMark(topic, removedAt, slice)).isPresent());
+          .anyMatch(topic ->
+              topics.get(removedAt).contains(topic)
+                  || handle.get(Keys.removalMark(topic, removedAt, slice)).isPresent());
     }
   }
 }

@@ -92,13 +92,12 @@ final class SnapshotRules {
         // Ignore snapshots from before the deletion of the whole entity. They count as deleted, but
         // their keys may not have been removed yet.
         .filter(stored -> stored.sequenceNr() >= head.erasedAt())
-        .map(
-            stored ->
-                new SnapshotRecord(
-                    stored.sequenceNr(),
-                    stored.timestamp(),
-                    stored.blob().load(handle),
-                    stored.metadata()));
+        .map(stored ->
+            new SnapshotRecord(
+                stored.sequenceNr(),
+                stored.timestamp(),
+                stored.blob().load(handle),
+                stored.metadata()));
   }
 
   /**

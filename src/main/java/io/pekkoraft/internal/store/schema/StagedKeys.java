@@ -196,10 +196,9 @@ public final class StagedKeys {
                           .build()));
           steps.addAll(
               new RecordInput(blobs)
-                  .list(
-                      in ->
-                          deletionOf(Keys.pieces(Keys.sliceOf(mark), in.number(), in.integer()))
-                              .build()));
+                  .list(in ->
+                      deletionOf(Keys.pieces(Keys.sliceOf(mark), in.number(), in.integer()))
+                          .build()));
           return steps.add(Mutations.builder().delete(mark).build());
         });
     return steps;

@@ -81,14 +81,12 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     var newJump = jump == 0 ? 0 : jump + SECOND / 4;
     return current
         .filter(mark -> mark.baselineStart == time.baselineStart())
-        .filter(
-            mark ->
-                advancesWithTime
-                    ? mark.bias == wholeSteps
-                    : isWithin(bias - mark.bias, PRECISION_MICROS))
-        .filter(
-            mark ->
-                jump == 0 ? mark.jump == 0 : mark.jump != 0 && isWithin(mark.jump - jump, SECOND))
+        .filter(mark ->
+            advancesWithTime
+                ? mark.bias == wholeSteps
+                : isWithin(bias - mark.bias, PRECISION_MICROS))
+        .filter(mark ->
+            jump == 0 ? mark.jump == 0 : mark.jump != 0 && isWithin(mark.jump - jump, SECOND))
         .orElseGet(() -> new TimeMark(offset, OPEN, newBias, newJump, time.baselineStart()));
   }
 

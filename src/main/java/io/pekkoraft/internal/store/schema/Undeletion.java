@@ -55,22 +55,20 @@ final class Undeletion {
     var state =
         request
             .state()
-            .map(
-                it ->
-                    new StateRecord(
-                        head.revision() + 1,
-                        it.timestamp(),
-                        DurableStateRules.ADMIN_WRITE_ID,
-                        it.payload(),
-                        it.tag()));
+            .map(it ->
+                new StateRecord(
+                    head.revision() + 1,
+                    it.timestamp(),
+                    DurableStateRules.ADMIN_WRITE_ID,
+                    it.payload(),
+                    it.tag()));
     var withState = state.map(it -> begun.withRevision(it.revision())).orElse(begun);
     var snapshot =
         request
             .snapshot()
-            .map(
-                it ->
-                    new SnapshotRecord(
-                        shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
+            .map(it ->
+                new SnapshotRecord(
+                    shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
     var events =
         history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
     // The durable state, the snapshot and the events are saved in turn. Each save may also

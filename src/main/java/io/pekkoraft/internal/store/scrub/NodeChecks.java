@@ -164,14 +164,13 @@ record NodeChecks(
   private void onWalRead(Optional<String> damage) {
     report(
         ScrubStatus.WAL,
-        damage.map(
-            it ->
-                "The node's WAL is damaged, so the node would fail to start if it were restarted"
-                    + " now: "
-                    + it
-                    + ". The peers on this node are taking snapshots, so that the damaged WAL"
-                    + " segment can be deleted. If the damage is still reported after 15 minutes,"
-                    + " make a backup, and replace the node without stopping it first."));
+        damage.map(it ->
+            "The node's WAL is damaged, so the node would fail to start if it were restarted"
+                + " now: "
+                + it
+                + ". The peers on this node are taking snapshots, so that the damaged WAL"
+                + " segment can be deleted. If the damage is still reported after 15 minutes,"
+                + " make a backup, and replace the node without stopping it first."));
     if (damage.isPresent()) {
       SnapshotDirectories.get(system).renewAll();
     }

@@ -176,9 +176,8 @@ final class QuarantineWatch implements BackgroundJob {
     var node = RaftNode.find(system);
     var own =
         peers.all().stream()
-            .filter(
-                peer ->
-                    node.flatMap(it -> it.nodeOf(group, peer)).equals(node.map(RaftNode::address)))
+            .filter(peer ->
+                node.flatMap(it -> it.nodeOf(group, peer)).equals(node.map(RaftNode::address)))
             .toList();
     return CompletionStages.all(
             peers.all().stream().map(peer -> peers.status(peer, TIMEOUT)).toList())

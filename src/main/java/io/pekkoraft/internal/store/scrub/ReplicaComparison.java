@@ -136,12 +136,11 @@ final class ReplicaComparison {
     }
     var others = peers.stream().filter(peer -> !peer.equals(replica.peer())).toList();
     return CompletableFuture.supplyAsync(replica::pinAndRecord, readers)
-        .thenCompose(
-            handle ->
-                CompletableFuture.completedFuture(
-                        new SpanComparison(this, replica.group(), handle, others, from, maxBytes))
-                    .thenCompose(SpanComparison::run)
-                    .whenCompleteAsync((span, failure) -> end(replica, handle, span), readers));
+        .thenCompose(handle ->
+            CompletableFuture.completedFuture(
+                    new SpanComparison(this, replica.group(), handle, others, from, maxBytes))
+                .thenCompose(SpanComparison::run)
+                .whenCompleteAsync((span, failure) -> end(replica, handle, span), readers));
   }
 
   private void end(Replica replica, PinnedHandle handle, @Nullable Span span) {

@@ -217,9 +217,8 @@ final class ScrubJob implements BackgroundJob {
             case DAMAGED_WAL ->
                 status
                     .walDamage()
-                    .map(
-                        it ->
-                            new CheckSequence(List.of(ScrubStatus.WAL), checks::begin, name -> {}));
+                    .map(it ->
+                        new CheckSequence(List.of(ScrubStatus.WAL), checks::begin, name -> {}));
           };
       if (sequence.isPresent()) {
         resting.remove(task);

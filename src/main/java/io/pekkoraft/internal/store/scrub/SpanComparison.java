@@ -116,18 +116,17 @@ record SpanComparison(
     // them. To allow for those reads, count the span once for each replica that takes part.
     var cost = own.cost() * (pins.size() + 1);
     return repliesWithinGrace(calls)
-        .thenCompose(
-            first -> {
-              var all = new TreeMap<>(calls);
-              if (confirm.test(first.values())) {
-                node.ask(rest, node.digestService(), peer -> Read.nothingOf(pins.get(peer)));
-              } else {
-                all.putAll(answers(rest, pins, request));
-              }
-              // Stop waiting as soon as this replica is confirmed, because a lagging follower would
-              // otherwise delay every span until the request times out.
-              return replies(all, confirm);
-            })
+        .thenCompose(first -> {
+          var all = new TreeMap<>(calls);
+          if (confirm.test(first.values())) {
+            node.ask(rest, node.digestService(), peer -> Read.nothingOf(pins.get(peer)));
+          } else {
+            all.putAll(answers(rest, pins, request));
+          }
+          // Stop waiting as soon as this replica is confirmed, because a lagging follower would
+          // otherwise delay every span until the request times out.
+          return replies(all, confirm);
+        })
         .thenApply(all -> new Span(verdict(own, all.values()), cost, own.nextKey()));
   }
 
@@ -161,9 +160,8 @@ record SpanComparison(
       List<PeerId> peers, Map<PeerId, Pinned> pins, Function<PeerId, Read> request) {
     var calls = new TreeMap<PeerId, CompletableFuture<Answer<Digest>>>();
     node.ask(peers, node.digestService(), request)
-        .forEach(
-            (peer, call) ->
-                calls.put(peer, call.thenApply(it -> new Answer<>(it, pins.get(peer).isCopy()))));
+        .forEach((peer, call) ->
+            calls.put(peer, call.thenApply(it -> new Answer<>(it, pins.get(peer).isCopy()))));
     return calls;
   }
 
@@ -200,12 +198,11 @@ record SpanComparison(
 
   private static <R> Map<PeerId, R> repliesSoFar(Map<PeerId, CompletableFuture<R>> calls) {
     var replies = new TreeMap<PeerId, R>();
-    calls.forEach(
-        (peer, call) -> {
-          if (call.isDone() && !call.isCompletedExceptionally()) {
-            replies.put(peer, call.join());
-          }
-        });
+    calls.forEach((peer, call) -> {
+      if (call.isDone() && !call.isCompletedExceptionally()) {
+        replies.put(peer, call.join());
+      }
+    });
     return replies;
   }
 }

@@ -337,11 +337,10 @@ final class CheckpointDownload {
     return setup
         .clock()
         .orTimeout(atFormer, remaining.plus(DownloadTimeout.RETRY_INTERVAL))
-        .exceptionallyCompose(
-            failed ->
-                now() - deadlineNanos > 0
-                    ? openAt(leader, Optional.empty())
-                    : CompletableFuture.failedFuture(failed));
+        .exceptionallyCompose(failed ->
+            now() - deadlineNanos > 0
+                ? openAt(leader, Optional.empty())
+                : CompletableFuture.failedFuture(failed));
   }
 
   private CompletableFuture<RemoteCheckpoint> openAt(PeerId peer, Optional<Long> earlier) {

@@ -98,12 +98,11 @@ final class CheckpointHolder {
   private Checkpoint use(Handle handle) {
     var checkpoint =
         find(replicaOf(handle), handle.id())
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "the checkpoint (the database snapshot that is being copied) no longer"
-                            + " exists, because it was not read for too long, or because of a"
-                            + " restart, an erasure, a full disk or damaged data on its node"));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "the checkpoint (the database snapshot that is being copied) no longer"
+                        + " exists, because it was not read for too long, or because of a"
+                        + " restart, an erasure, a full disk or damaged data on its node"));
     renew(handle);
     return checkpoint;
   }

@@ -154,11 +154,10 @@ public final class CheckpointService {
     return new CheckpointHolder(
         store,
         action ->
-            leases.call(
-                it -> {
-                  action.accept(it);
-                  return new Empty();
-                }));
+            leases.call(it -> {
+              action.accept(it);
+              return new Empty();
+            }));
   }
 
   private <Q, R> Endpoint<Q, R> serve(

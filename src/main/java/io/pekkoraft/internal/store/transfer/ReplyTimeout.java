@@ -68,12 +68,11 @@ final class ReplyTimeout implements CheckpointService.Limit {
     var sent = clock.nanoTime();
     var timeout = Duration.ofNanos(Math.max(MIN.toNanos(), nanos.get()));
     var measured =
-        reply.thenApply(
-            value -> {
-              var latency = clock.nanoTime() - sent;
-              nanos.updateAndGet(before -> Math.max(MARGIN * latency, before / 2));
-              return value;
-            });
+        reply.thenApply(value -> {
+          var latency = clock.nanoTime() - sent;
+          nanos.updateAndGet(before -> Math.max(MARGIN * latency, before / 2));
+          return value;
+        });
     // Apply the timeout to a copy, because a stage that has timed out no longer runs its function,
     // and a late reply must still be measured.
     return clock.orTimeout(measured.copy(), timeout);

@@ -86,9 +86,8 @@ public final class WriterPauses {
   public CompletableFuture<Pause> begin(int group, PeerId leader, Optional<Address> node) {
     return beginning
         .call(node, new Begin(group, leader), TIMEOUT)
-        .thenApply(
-            it ->
-                new Pause(it.groupId(), it.lastBatch(), () -> ending.call(node, it.id(), TIMEOUT)));
+        .thenApply(it ->
+            new Pause(it.groupId(), it.lastBatch(), () -> ending.call(node, it.id(), TIMEOUT)));
   }
 
   private CompletionStage<Begun> onBegin(Begin request) {
@@ -97,12 +96,11 @@ public final class WriterPauses {
     return SystemClock.of(system)
         .orTimeout(drained, MAX_PAUSE)
         .thenApplyAsync(done -> readPosition(request, resume), blocking)
-        .whenComplete(
-            (begun, failure) -> {
-              if (failure != null) {
-                resume.run();
-              }
-            });
+        .whenComplete((begun, failure) -> {
+          if (failure != null) {
+            resume.run();
+          }
+        });
   }
 
   private Begun readPosition(Begin request, Runnable resume) {

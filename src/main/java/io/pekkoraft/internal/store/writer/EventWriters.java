@@ -92,20 +92,18 @@ public final class EventWriters {
     // on one node, so only a role change of the peer in this map counts as a loss of leadership.
     var leaders = new LinkedHashMap<String, PeerId>();
     Behavior<RoleChanged> listener =
-        Behaviors.receiveMessage(
-            change -> {
-              var number = GroupLayout.numberIn(change.group(), groupPrefix);
-              if (number.isPresent() && change.role() == RaftStatus.Role.LEADER) {
-                leaders.put(change.group(), change.peer());
-                started
-                    .of(number.get())
-                    .leadershipGained(
-                        new PeerReplica(system, change.group(), change.peer(), timeout));
-              } else if (leaders.remove(change.group(), change.peer())) {
-                started.of(number.orElseThrow()).leadershipLost();
-              }
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(change -> {
+          var number = GroupLayout.numberIn(change.group(), groupPrefix);
+          if (number.isPresent() && change.role() == RaftStatus.Role.LEADER) {
+            leaders.put(change.group(), change.peer());
+            started
+                .of(number.get())
+                .leadershipGained(new PeerReplica(system, change.group(), change.peer(), timeout));
+          } else if (leaders.remove(change.group(), change.peer())) {
+            started.of(number.orElseThrow()).leadershipLost();
+          }
+          return Behaviors.same();
+        });
     var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
     // Use the classic event stream, because unlike with the typed one, the subscription is in
     // effect when the call returns.

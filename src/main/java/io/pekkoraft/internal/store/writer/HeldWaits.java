@@ -107,13 +107,12 @@ final class HeldWaits {
       return changedAt > obstacle.asOf()
           || obstacle
               .awaited()
-              .filter(
-                  awaited -> {
-                    var last = lastCommits.get(Instance.of(awaited));
-                    return last != null
-                        && last.writtenAt() > obstacle.asOf()
-                        && last.offset() >= awaited.offset();
-                  })
+              .filter(awaited -> {
+                var last = lastCommits.get(Instance.of(awaited));
+                return last != null
+                    && last.writtenAt() > obstacle.asOf()
+                    && last.offset() >= awaited.offset();
+              })
               .isPresent();
     }
   }

@@ -45,12 +45,11 @@ final class StoreReads {
     this.projections = setup.projections();
     this.isOnlyGroup = setup.groups() == 1;
     this.stages =
-        Workload.each(
-            workload ->
-                new BatchingStage<>(
-                    Math.max(
-                        BatchingStage.MIN_IN_FLIGHT,
-                        workload.readerThreads(setup.cores()) / setup.groups())));
+        Workload.each(workload ->
+            new BatchingStage<>(
+                Math.max(
+                    BatchingStage.MIN_IN_FLIGHT,
+                    workload.readerThreads(setup.cores()) / setup.groups())));
   }
 
   void add(WriterRequest job) {

@@ -131,14 +131,11 @@ final class WriterActor {
   }
 
   static Behavior<WriterMessage> create(WriterSetup setup) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> {
-                  var writer = new WriterActor(setup, new WriterMailbox(context.getSelf(), timers));
-                  return ResumeOnFailure.around(
-                      WriterMessage.class, writer.idle(), writer::onException);
-                }));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          var writer = new WriterActor(setup, new WriterMailbox(context.getSelf(), timers));
+          return ResumeOnFailure.around(WriterMessage.class, writer.idle(), writer::onException);
+        }));
   }
 
   /**
@@ -157,12 +154,11 @@ final class WriterActor {
             "The request may or may not have taken effect: its group's writer has failed with "
                 + cause));
     jobs = new JobQueue(setup.budget(), setup.groups());
-    lastSession.ifPresent(
-        session -> {
-          session.end(cause);
-          mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
-          pollLater(session);
-        });
+    lastSession.ifPresent(session -> {
+      session.end(cause);
+      mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
+      pollLater(session);
+    });
     mailbox.schedule(CLAIM_DELAY_AFTER_EXCEPTION, new ClaimDue());
     return idle();
   }

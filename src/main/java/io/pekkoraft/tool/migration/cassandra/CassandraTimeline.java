@@ -123,20 +123,19 @@ final class CassandraTimeline {
     projections.forEach((name, time) -> put(time, new RecordOutput().text(name)));
     sorted.entries().forEach(entry -> assignOffset(entry, rows));
     var lines = new ArrayList<String>();
-    translated.forEach(
-        (name, reached) -> {
-          var feed = feedOfKey.get(keyOf(name)).exists ? feedOfKey.get(keyOf(name)) : allTags;
-          if (feed.lastDropped.isAfter(projections.get(name))) {
-            findings.ambiguity(dropsUnprojected, UNPROJECTED, name);
-          }
-          lines.add(name + " continues after offset " + Math.min(reached, feed.beforeFirstMissing));
-          if (feed.beforeFirstMissing < reached) {
-            lines.add(
-                "  This offset repeats some events, so that the projection also gets the events"
-                    + " that are missing from the tag view. It had reached "
-                    + reached);
-          }
-        });
+    translated.forEach((name, reached) -> {
+      var feed = feedOfKey.get(keyOf(name)).exists ? feedOfKey.get(keyOf(name)) : allTags;
+      if (feed.lastDropped.isAfter(projections.get(name))) {
+        findings.ambiguity(dropsUnprojected, UNPROJECTED, name);
+      }
+      lines.add(name + " continues after offset " + Math.min(reached, feed.beforeFirstMissing));
+      if (feed.beforeFirstMissing < reached) {
+        lines.add(
+            "  This offset repeats some events, so that the projection also gets the events"
+                + " that are missing from the tag view. It had reached "
+                + reached);
+      }
+    });
     return lines;
   }
 

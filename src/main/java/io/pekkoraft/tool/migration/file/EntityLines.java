@@ -279,14 +279,12 @@ final class EntityLines {
   void finish() {
     histories
         .entries()
-        .forEach(
-            entry -> {
-              var history = History.decode(entry.value());
-              if (history.line != 0) {
-                ExportFile.atLine(
-                    history.line, () -> finish(DiskTables.textOf(entry.key()), history));
-              }
-            });
+        .forEach(entry -> {
+          var history = History.decode(entry.value());
+          if (history.line != 0) {
+            ExportFile.atLine(history.line, () -> finish(DiskTables.textOf(entry.key()), history));
+          }
+        });
   }
 
   private void finish(String id, History history) {

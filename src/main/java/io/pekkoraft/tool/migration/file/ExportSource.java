@@ -91,13 +91,12 @@ public final class ExportSource implements RowSource {
     projections.values().forEach(ProjectionLines::finish);
     entities
         .firstEdited()
-        .ifPresent(
-            id -> {
-              scan.findings().ambiguity(acceptsEdits, EDITED, id);
-              projections
-                  .keySet()
-                  .forEach(name -> scan.findings().ambiguity(acceptsEdits, LEFT_OUT, name));
-            });
+        .ifPresent(id -> {
+          scan.findings().ambiguity(acceptsEdits, EDITED, id);
+          projections
+              .keySet()
+              .forEach(name -> scan.findings().ambiguity(acceptsEdits, LEFT_OUT, name));
+        });
   }
 
   private void add(ExportLine line, long number, ScanContext scan, Consumer<SourceRow> rows) {

@@ -193,15 +193,14 @@ final class MissingHistory {
     inheritedMarks
         .entries()
         .map(DiskTables.Entry::key)
-        .forEach(
-            key -> {
-              var slice = DiskTables.numberOf(key, 0);
-              var topic = DiskTables.numberOf(key, 1);
-              var formerType = DiskTables.numberOf(key, 2);
-              if (deletionMarks.get(DiskTables.key(ANY_SLICE, formerType)).isPresent()) {
-                addMarkWithoutOffset(slice, topic);
-              }
-            });
+        .forEach(key -> {
+          var slice = DiskTables.numberOf(key, 0);
+          var topic = DiskTables.numberOf(key, 1);
+          var formerType = DiskTables.numberOf(key, 2);
+          if (deletionMarks.get(DiskTables.key(ANY_SLICE, formerType)).isPresent()) {
+            addMarkWithoutOffset(slice, topic);
+          }
+        });
   }
 
   /**
@@ -230,13 +229,12 @@ final class MissingHistory {
 
   private List<DeletionMark> marksOf(int slice) {
     return keysOf(deletionMarks, slice)
-        .map(
-            key ->
-                new DeletionMark(
-                    slice,
-                    (int) DiskTables.numberOf(key, 1),
-                    DiskTables.numberOf(key, 2),
-                    DiskTables.numberOf(key, 3)))
+        .map(key ->
+            new DeletionMark(
+                slice,
+                (int) DiskTables.numberOf(key, 1),
+                DiskTables.numberOf(key, 2),
+                DiskTables.numberOf(key, 3)))
         .toList();
   }
 

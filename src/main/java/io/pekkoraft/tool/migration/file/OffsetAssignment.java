@@ -138,9 +138,8 @@ final class OffsetAssignment {
       if (whole.after() < whole.to()) {
         bySlice.subList(gap.minSlice(), gap.maxSlice() + 1).forEach(gaps -> gaps.add(whole));
         offsetsIn(whole)
-            .filter(
-                it ->
-                    gap.minSlice() <= Offsets.sliceOf(it) && Offsets.sliceOf(it) <= gap.maxSlice())
+            .filter(it ->
+                gap.minSlice() <= Offsets.sliceOf(it) && Offsets.sliceOf(it) <= gap.maxSlice())
             .sorted()
             .forEach(it -> splitLast(bySlice.get(Offsets.sliceOf(it)), it));
       }

@@ -99,30 +99,28 @@ public final class JdbcDatabase implements AutoCloseable {
    * UNCOMMITTED}, so the result includes the changes of open transactions.
    */
   String uncommittedValue(String sql) {
-    return withConnection(
-        connection -> {
-          try (var statement = connection.createStatement()) {
-            // In MySQL, this isolation level applies only to the next query.
-            statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
-            var row = statement.executeQuery(sql);
-            row.next();
-            return row.getString(1);
-          }
-        });
+    return withConnection(connection -> {
+      try (var statement = connection.createStatement()) {
+        // In MySQL, this isolation level applies only to the next query.
+        statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
+        var row = statement.executeQuery(sql);
+        row.next();
+        return row.getString(1);
+      }
+    });
   }
 
   <T> List<T> query(String sql, SqlFunction<ResultSet, T> readRow, Object... parameters) {
-    return withConnection(
-        connection -> {
-          try (var statement = connection.prepareStatement(sql)) {
-            bind(statement, List.of(parameters));
-            var values = new ArrayList<T>();
-            for (var rows = statement.executeQuery(); rows.next(); ) {
-              values.add(readRow.apply(rows));
-            }
-            return values;
-          }
-        });
+    return withConnection(connection -> {
+      try (var statement = connection.prepareStatement(sql)) {
+        bind(statement, List.of(parameters));
+        var values = new ArrayList<T>();
+        for (var rows = statement.executeQuery(); rows.next(); ) {
+          values.add(readRow.apply(rows));
+        }
+        return values;
+      }
+    });
   }
 
   /**
@@ -130,21 +128,20 @@ public final class JdbcDatabase implements AutoCloseable {
    * {@code fetchRows} rows are held in memory.
    */
   void stream(String sql, int fetchRows, RowVisitor visitor, Object... parameters) {
-    withConnection(
-        connection -> {
-          // With auto-commit, PostgreSQL's driver would fetch all rows at once.
-          connection.setAutoCommit(false);
-          try (var statement = connection.prepareStatement(sql)) {
-            // MySQL Connector/J streams a result only if the fetch size is Integer.MIN_VALUE.
-            statement.setFetchSize(url.startsWith("jdbc:mysql:") ? Integer.MIN_VALUE : fetchRows);
-            bind(statement, List.of(parameters));
-            for (var rows = statement.executeQuery(); rows.next(); ) {
-              visitor.visit(rows);
-            }
-          }
-          connection.setAutoCommit(true);
-          return Done.done();
-        });
+    withConnection(connection -> {
+      // With auto-commit, PostgreSQL's driver would fetch all rows at once.
+      connection.setAutoCommit(false);
+      try (var statement = connection.prepareStatement(sql)) {
+        // MySQL Connector/J streams a result only if the fetch size is Integer.MIN_VALUE.
+        statement.setFetchSize(url.startsWith("jdbc:mysql:") ? Integer.MIN_VALUE : fetchRows);
+        bind(statement, List.of(parameters));
+        for (var rows = statement.executeQuery(); rows.next(); ) {
+          visitor.visit(rows);
+        }
+      }
+      connection.setAutoCommit(true);
+      return Done.done();
+    });
   }
 
   /**
@@ -154,18 +151,17 @@ public final class JdbcDatabase implements AutoCloseable {
    * escapes.
    */
   void copyOut(String sql, Consumer<String[]> visitor) {
-    withConnection(
-        connection -> {
-          var rows =
-              connection
-                  .unwrap(PGConnection.class)
-                  .getCopyAPI()
-                  .copyOut("COPY (" + sql + ") TO STDOUT");
-          for (var line = rows.readFromCopy(); line != null; line = rows.readFromCopy()) {
-            visitor.accept(new String(line, StandardCharsets.UTF_8).stripTrailing().split("\t"));
-          }
-          return Done.done();
-        });
+    withConnection(connection -> {
+      var rows =
+          connection
+              .unwrap(PGConnection.class)
+              .getCopyAPI()
+              .copyOut("COPY (" + sql + ") TO STDOUT");
+      for (var line = rows.readFromCopy(); line != null; line = rows.readFromCopy()) {
+        visitor.accept(new String(line, StandardCharsets.UTF_8).stripTrailing().split("\t"));
+      }
+      return Done.done();
+    });
   }
 
   /**
@@ -173,19 +169,18 @@ public final class JdbcDatabase implements AutoCloseable {
    * name.
    */
   Set<String> tablesWith(String column) {
-    return withConnection(
-        connection -> {
-          var tables = new TreeSet<String>();
-          try (var rows = connection.getMetaData().getColumns(null, null, "%", column)) {
-            while (rows.next()) {
-              var schema =
-                  Objects.requireNonNullElse(
-                      rows.getString("TABLE_SCHEM"), rows.getString("TABLE_CAT"));
-              tables.add(schema + "." + rows.getString("TABLE_NAME"));
-            }
-          }
-          return tables;
-        });
+    return withConnection(connection -> {
+      var tables = new TreeSet<String>();
+      try (var rows = connection.getMetaData().getColumns(null, null, "%", column)) {
+        while (rows.next()) {
+          var schema =
+              Objects.requireNonNullElse(
+                  rows.getString("TABLE_SCHEM"), rows.getString("TABLE_CAT"));
+          tables.add(schema + "." + rows.getString("TABLE_NAME"));
+        }
+      }
+      return tables;
+    });
   }
 
   /**
@@ -204,24 +199,21 @@ public final class JdbcDatabase implements AutoCloseable {
    * width of a text column is in characters. The map is empty if the table does not exist.
    */
   Map<String, Integer> columns(String table) {
-    return withConnection(
-        connection -> {
-          try (var statement = connection.createStatement()) {
-            var metadata =
-                statement.executeQuery("SELECT * FROM " + table + " LIMIT 0").getMetaData();
-            var widths = new HashMap<String, Integer>();
-            for (var i = 1; i <= metadata.getColumnCount(); i++) {
-              widths.put(
-                  metadata.getColumnName(i).toLowerCase(Locale.ROOT), metadata.getPrecision(i));
-            }
-            return widths;
-          } catch (SQLException e) {
-            if (MISSING_TABLE.contains(String.valueOf(e.getSQLState()))) {
-              return Map.of();
-            }
-            throw e;
-          }
-        });
+    return withConnection(connection -> {
+      try (var statement = connection.createStatement()) {
+        var metadata = statement.executeQuery("SELECT * FROM " + table + " LIMIT 0").getMetaData();
+        var widths = new HashMap<String, Integer>();
+        for (var i = 1; i <= metadata.getColumnCount(); i++) {
+          widths.put(metadata.getColumnName(i).toLowerCase(Locale.ROOT), metadata.getPrecision(i));
+        }
+        return widths;
+      } catch (SQLException e) {
+        if (MISSING_TABLE.contains(String.valueOf(e.getSQLState()))) {
+          return Map.of();
+        }
+        throw e;
+      }
+    });
   }
 
   /**
@@ -231,22 +223,21 @@ public final class JdbcDatabase implements AutoCloseable {
    *     once for each list
    */
   void update(Map<String, List<List<?>>> batches) {
-    withConnection(
-        connection -> {
-          connection.setAutoCommit(false);
-          for (var batch : batches.entrySet()) {
-            try (var statement = connection.prepareStatement(batch.getKey())) {
-              for (var parameters : batch.getValue()) {
-                bind(statement, parameters);
-                statement.addBatch();
-              }
-              statement.executeBatch();
-            }
+    withConnection(connection -> {
+      connection.setAutoCommit(false);
+      for (var batch : batches.entrySet()) {
+        try (var statement = connection.prepareStatement(batch.getKey())) {
+          for (var parameters : batch.getValue()) {
+            bind(statement, parameters);
+            statement.addBatch();
           }
-          connection.commit();
-          connection.setAutoCommit(true);
-          return Done.done();
-        });
+          statement.executeBatch();
+        }
+      }
+      connection.commit();
+      connection.setAutoCommit(true);
+      return Done.done();
+    });
   }
 
   private static void bind(PreparedStatement statement, List<?> parameters) throws SQLException {

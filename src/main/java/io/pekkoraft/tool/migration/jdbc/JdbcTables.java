@@ -135,9 +135,8 @@ public final class JdbcTables {
         tablesWith(typicalColumns).stream()
             .map(table -> table.substring(table.indexOf('.') + 1))
             .distinct()
-            .filter(
-                table ->
-                    table.matches("\\w+") && !database.columns(table).isEmpty() && hasRows(table))
+            .filter(table ->
+                table.matches("\\w+") && !database.columns(table).isEmpty() && hasRows(table))
             .toList();
     CopyFailures.require(
         filled.isEmpty(),

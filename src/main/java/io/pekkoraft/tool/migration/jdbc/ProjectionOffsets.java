@@ -55,12 +55,11 @@ public record ProjectionOffsets(
    */
   List<Position> read(RaftStorage source) {
     var positions = new ArrayList<Position>();
-    table.ifPresent(
-        name ->
-            positions.addAll(
-                database.query(
-                    "SELECT projection_name, projection_key, manifest, current_offset FROM " + name,
-                    ProjectionOffsets::positionOf)));
+    table.ifPresent(name ->
+        positions.addAll(
+            database.query(
+                "SELECT projection_name, projection_key, manifest, current_offset FROM " + name,
+                ProjectionOffsets::positionOf)));
     for (var projection : source.projections()) {
       for (var stored : projection.offsets()) {
         if (projection.instanceOrNew(stored.key()).isRetired()) {
@@ -76,11 +75,8 @@ public record ProjectionOffsets(
         var offset =
             stored
                 .value()
-                .filter(
-                    it ->
-                        readsJournal
-                            && projection.view().isEmpty()
-                            && it.manifest().equals(SEQUENCE))
+                .filter(it ->
+                    readsJournal && projection.view().isEmpty() && it.manifest().equals(SEQUENCE))
                 .map(it -> Long.valueOf(new String(it.bytes().toArray(), StandardCharsets.UTF_8)));
         positions.add(new Position(projection.name(), stored.key(), offset));
       }
@@ -119,12 +115,10 @@ public record ProjectionOffsets(
                       + " translated."));
     }
     var rows = new ArrayList<List<?>>();
-    continued.forEach(
-        (id, offset) -> {
-          lines.add(
-              id + " continues at " + numbers.translate(offset) + ", formerly " + offset + ".");
-          rows.add(List.of(id.get(0), id.get(1), Long.toString(numbers.translate(offset))));
-        });
+    continued.forEach((id, offset) -> {
+      lines.add(id + " continues at " + numbers.translate(offset) + ", formerly " + offset + ".");
+      rows.add(List.of(id.get(0), id.get(1), Long.toString(numbers.translate(offset))));
+    });
     for (var offset : others) {
       var known = OffsetRenumbering.stays(offset) ? Math.min(offset, numbers.base()) : offset;
       lines.add("The offset " + offset + " becomes " + numbers.translate(known) + ".");

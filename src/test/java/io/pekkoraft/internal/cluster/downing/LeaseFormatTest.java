@@ -34,9 +34,8 @@ class LeaseFormatTest {
                     List.of(7L)),
             "lease/grant/1",
                 new Grant("t", 1, 2, 3, 4, 5, 6, new LeaseQuorum(List.of(1), List.of(2)), findings))
-        .forEach(
-            (name, message) ->
-                assertThat(LeaseFormat.read(GoldenFile.matching(name, LeaseFormat.write(message))))
-                    .isEqualTo(message));
+        .forEach((name, message) ->
+            assertThat(LeaseFormat.read(GoldenFile.matching(name, LeaseFormat.write(message))))
+                .isEqualTo(message));
   }
 }

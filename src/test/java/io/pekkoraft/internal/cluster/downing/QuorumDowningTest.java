@@ -121,26 +121,24 @@ class QuorumDowningTest {
   }
 
   private Behavior<String> singleton() {
-    return Behaviors.setup(
-        context -> {
-          singletonEvents.add("started");
-          return Behaviors.receive(String.class)
-              .onSignal(
-                  PostStop.class,
-                  signal -> {
-                    singletonEvents.add("stopped");
-                    return Behaviors.same();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      singletonEvents.add("started");
+      return Behaviors.receive(String.class)
+          .onSignal(
+              PostStop.class,
+              signal -> {
+                singletonEvents.add("stopped");
+                return Behaviors.same();
+              })
+          .build();
+    });
   }
 
   private void awaitLeases() throws Exception {
     for (var system : running) {
-      awaitUntil(
-          () ->
-              Cluster.get(system).selfMember().status() == MemberStatus.up()
-                  && DowningExtension.get(system).remainingLease().isPresent());
+      awaitUntil(() ->
+          Cluster.get(system).selfMember().status() == MemberStatus.up()
+              && DowningExtension.get(system).remainingLease().isPresent());
     }
   }
 

@@ -290,23 +290,21 @@ class PlacementOverNodesTest {
     var store = RaftStore.get(nodes.start("n1"));
     nodes.startWithoutDisk("web");
     await(nodes.init("web"));
-    awaitUntil(
-        () ->
-            Node.get(nodes.system("n1")).placement().roster().values().stream()
-                    .filter(node -> node.info().membership() == NodeInfo.Membership.MEMBER)
-                    .count()
-                == 2);
+    awaitUntil(() ->
+        Node.get(nodes.system("n1")).placement().roster().values().stream()
+                .filter(node -> node.info().membership() == NodeInfo.Membership.MEMBER)
+                .count()
+            == 2);
     writeFirstEvent("n1", "Account|ann");
     writeFirstEvent("n1", "Old|1");
     writeFirstEvent("n1", "account-7");
     var stored = store.storedEntities();
 
     for (var prefix : List.of("Account|", "Acc", "account-")) {
-      assertThatThrownBy(
-              () ->
-                  await(
-                      new Repairs(nodes.system("n1"))
-                          .preview(CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, prefix))))
+      assertThatThrownBy(() ->
+              await(
+                  new Repairs(nodes.system("n1"))
+                      .preview(CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, prefix))))
           .hasMessageContaining("Cluster Sharding runs Account on node");
     }
     var old = CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, "Old|");

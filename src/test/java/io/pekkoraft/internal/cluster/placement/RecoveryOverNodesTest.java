@@ -116,11 +116,10 @@ class RecoveryOverNodesTest {
       nodes.depositInEachAccount("n4", 2);
       awaitDataDirs(admin, 3);
       awaitEqualLogs(nodes, "n4")
-          .forEach(
-              (group, id) ->
-                  assertThat(id.equals(before.get(group)))
-                      .as(group)
-                      .isEqualTo(!recovered.contains(group)));
+          .forEach((group, id) ->
+              assertThat(id.equals(before.get(group)))
+                  .as(group)
+                  .isEqualTo(!recovered.contains(group)));
 
       var refusal = Node.get(nodes.start("n1")).placement().refused();
       assertThat(await(refusal)).hasMessageContaining("was given up");

@@ -19,12 +19,11 @@ class LeaderRouterTest {
       var peers = new GroupPeers(system, "group", PeerId.setOf("p1"));
       var router = new WeakReference<>(new LeaderRouter(peers, PeerSettings.create(system)));
       kit.createTestProbe()
-          .awaitAssert(
-              () -> {
-                System.gc();
-                assertThat(router.get()).isNull();
-                return null;
-              });
+          .awaitAssert(() -> {
+            System.gc();
+            assertThat(router.get()).isNull();
+            return null;
+          });
     } finally {
       kit.shutdownTestKit();
     }

@@ -69,12 +69,11 @@ class MessageListenersTest {
     var leader = await(group.admin().leader()).orElseThrow().id();
     probe.awaitAssert(TIMEOUT, () -> assertThat(recorder.appliedEntries.get()).isPositive());
     assertThat(recorder.sent)
-        .anyMatch(
-            message ->
-                message.group().equals("observed")
-                    && message.from().equals(leader)
-                    && message.message() instanceof AppendEntries append
-                    && append.entries().size() == 1);
+        .anyMatch(message ->
+            message.group().equals("observed")
+                && message.from().equals(leader)
+                && message.message() instanceof AppendEntries append
+                && append.entries().size() == 1);
 
     listeners.remove(recorder);
     await(group.propose(new Add(1)));
@@ -92,10 +91,9 @@ class MessageListenersTest {
     for (var method : RaftMetrics.class.getMethods()) {
       assertThat(Arrays.asList(ObservedMetrics.class.getDeclaredMethods()))
           .as(method.toString())
-          .anyMatch(
-              own ->
-                  own.getName().equals(method.getName())
-                      && Arrays.equals(own.getParameterTypes(), method.getParameterTypes()));
+          .anyMatch(own ->
+              own.getName().equals(method.getName())
+                  && Arrays.equals(own.getParameterTypes(), method.getParameterTypes()));
     }
   }
 

@@ -59,11 +59,10 @@ class ConnectionLogFilterTest {
       // The filter lets all connection warnings pass for 200 ms, and then none for a minute.
       failToConnect(system);
       assertThat(warnings.receiveMessage().message()).asString().contains("refused");
-      warnings.awaitAssert(
-          () -> {
-            assertThat(filter.isWarningEnabled(Materializer.class, STREAM_LOG_SOURCE)).isFalse();
-            return null;
-          });
+      warnings.awaitAssert(() -> {
+        assertThat(filter.isWarningEnabled(Materializer.class, STREAM_LOG_SOURCE)).isFalse();
+        return null;
+      });
       failToConnect(system);
       Logging.getLogger(system, this).warning("another warning");
       assertThat(warnings.receiveMessage().message()).isEqualTo("another warning");

@@ -93,11 +93,9 @@ class AdminGuardTest {
   @Test
   @DisplayName("settings with both a token and a token file are rejected")
   void tokenAndTokenFile() {
-    assertThatThrownBy(
-            () ->
-                HttpSettings.of(
-                    config(
-                        "pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
+    assertThatThrownBy(() ->
+            HttpSettings.of(
+                config("pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
         .hasMessageContaining("Set only one");
   }
 

@@ -181,10 +181,9 @@ class HttpsTest {
   void refusesToStart() {
     var withoutToken = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
     try {
-      assertThatThrownBy(
-              () ->
-                  RaftHttp.bind(
-                      withoutToken.system(), "0.0.0.0", 0, Directives.reject(), MAX_BODY_BYTES))
+      assertThatThrownBy(() ->
+              RaftHttp.bind(
+                  withoutToken.system(), "0.0.0.0", 0, Directives.reject(), MAX_BODY_BYTES))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("admin-token");
     } finally {

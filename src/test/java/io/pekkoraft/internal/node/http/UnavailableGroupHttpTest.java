@@ -111,10 +111,9 @@ class UnavailableGroupHttpTest {
             Directives.concat(
                 KeyValueRoute.of(impatient), RaftRoutes.of(group, group.admin()::spawnPeer)));
     kit.createTestProbe()
-        .awaitAssert(
-            () ->
-                assertThat(group.admin().status(PeerId.of("p1")).toCompletableFuture().join())
-                    .isPresent());
+        .awaitAssert(() ->
+            assertThat(group.admin().status(PeerId.of("p1")).toCompletableFuture().join())
+                .isPresent());
     for (var response : new Response[] {client.put("/kv/k", "x"), client.get("/kv/k")}) {
       assertThat(response.isProblem(503).header("Retry-After")).isEqualTo("1");
       assertThat(response.text()).as("not a timeout of the server").contains("No leader accepted");

@@ -44,12 +44,11 @@ class ValueJsonTest {
   @DisplayName(
       "a public interface and its parts are read from JSON, and written with the same fields")
   void roundTrip() {
-    SAMPLES.forEach(
-        (type, text) -> {
-          var json = text.getBytes(UTF_8);
-          var written = AdminJson.write(AdminJson.read(json, type));
-          assertThat(AdminJson.read(written, JsonNode.class))
-              .isEqualTo(AdminJson.read(json, JsonNode.class));
-        });
+    SAMPLES.forEach((type, text) -> {
+      var json = text.getBytes(UTF_8);
+      var written = AdminJson.write(AdminJson.read(json, type));
+      assertThat(AdminJson.read(written, JsonNode.class))
+          .isEqualTo(AdminJson.read(json, JsonNode.class));
+    });
   }
 }

@@ -156,9 +156,8 @@ class NodeErasureTest {
   private Path nextBase(ActorSystem<?> node) throws Exception {
     var now = Instant.now();
     await(Notebook.write(node, "Note|base", "x"));
-    awaitUntil(
-        () ->
-            RaftStore.get(node).backups().last().filter(it -> it.time().isAfter(now)).isPresent());
+    awaitUntil(() ->
+        RaftStore.get(node).backups().last().filter(it -> it.time().isAfter(now)).isPresent());
     var archive = directory.resolve("archive");
     return archive.resolve(
         kept.filesIn(archive).stream()
@@ -173,11 +172,10 @@ class NodeErasureTest {
   private static CompletionStage<String> writeUntil(
       AtomicBoolean isOver, ActorSystem<?> node, ActorRef<Notebook.Write> notebook) {
     return Notebook.write(node, notebook, "x")
-        .thenCompose(
-            text ->
-                isOver.get()
-                    ? CompletableFuture.completedStage(text)
-                    : writeUntil(isOver, node, notebook));
+        .thenCompose(text ->
+            isOver.get()
+                ? CompletableFuture.completedStage(text)
+                : writeUntil(isOver, node, notebook));
   }
 
   @Test
@@ -198,10 +196,8 @@ class NodeErasureTest {
     store(n1, state(1, secret));
     store(n1, TestRows.commit("view", secretRow("")));
     assertThat(secret.filesIn(nextBase(n1))).isNotEmpty();
-    awaitUntil(
-        () ->
-            secret.filesIn(directory.resolve("n3")).stream()
-                .anyMatch(it -> it.endsWith(".segment")));
+    awaitUntil(() ->
+        secret.filesIn(directory.resolve("n3")).stream().anyMatch(it -> it.endsWith(".segment")));
     await(CoordinatedShutdown.get(n3).runAll(CoordinatedShutdown.unknownReason()));
     PersistenceSystems.stop(n3);
     await(Notebook.write(n1, notebook, secret.text())); // The logs retain this entry for n3.
@@ -210,10 +206,9 @@ class NodeErasureTest {
     var isOver = new AtomicBoolean();
     var load =
         IntStream.range(0, 6)
-            .mapToObj(
-                i ->
-                    writeUntil(
-                        isOver, n1, Notebook.spawn(n1, TestEvents.idInGroup("Load" + i, i % 3, 3))))
+            .mapToObj(i ->
+                writeUntil(
+                    isOver, n1, Notebook.spawn(n1, TestEvents.idInGroup("Load" + i, i % 3, 3))))
             .toList();
 
     // For the durable state. The entity's erasure is then not the first.
@@ -271,10 +266,9 @@ class NodeErasureTest {
     var erasure = Node.get(node).maintenance().erasure();
     var request = ErasureApi.ErasureRequest.ofAll();
     await(erasure.begin(request));
-    awaitUntil(
-        () ->
-            erasure.progress(request).toCompletableFuture().join().erasing().stream()
-                .anyMatch(it -> it.progress().detail().contains("must be noted in the archive")));
+    awaitUntil(() ->
+        erasure.progress(request).toCompletableFuture().join().erasing().stream()
+            .anyMatch(it -> it.progress().detail().contains("must be noted in the archive")));
     assertThat(await(erasure.progress(request)).erasing())
         .extracting(ErasureApi.NodeProgress::node)
         .containsExactly("archive");

@@ -72,14 +72,13 @@ class MicrometerTest {
   @DisplayName("the collector records the roles, commit indexes and snapshots of the peers")
   void recordsPeerStatusAndSnapshots() throws Exception {
     try (var node = new ScrapedNode(directory, "").runWorkload()) {
-      node.eventually(
-          () -> {
-            assertThat(node.sum("pekko_raft_leader", "group=\"kv\"")).isEqualTo(1);
-            assertThat(node.sum("pekko_raft_peers", "role=\"leader\"")).isEqualTo(1);
-            assertThat(node.sum("pekko_raft_peers", "")).isEqualTo(3);
-            assertThat(node.sum("pekko_raft_commit_index", "peer=\"p2\"")).isGreaterThan(REQUESTS);
-            assertThat(node.sum("pekko_raft_snapshots_total", "action=\"taken\"")).isEqualTo(3);
-          });
+      node.eventually(() -> {
+        assertThat(node.sum("pekko_raft_leader", "group=\"kv\"")).isEqualTo(1);
+        assertThat(node.sum("pekko_raft_peers", "role=\"leader\"")).isEqualTo(1);
+        assertThat(node.sum("pekko_raft_peers", "")).isEqualTo(3);
+        assertThat(node.sum("pekko_raft_commit_index", "peer=\"p2\"")).isGreaterThan(REQUESTS);
+        assertThat(node.sum("pekko_raft_snapshots_total", "action=\"taken\"")).isEqualTo(3);
+      });
     }
   }
 
@@ -91,10 +90,8 @@ class MicrometerTest {
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1));
       node.publish(event);
-      node.eventually(
-          () ->
-              assertThat(node.sum("pekko_raft_warnings_total", "event=\"QuorumLost\""))
-                  .isEqualTo(1));
+      node.eventually(() ->
+          assertThat(node.sum("pekko_raft_warnings_total", "event=\"QuorumLost\"")).isEqualTo(1));
     }
   }
 
@@ -153,19 +150,17 @@ class MicrometerTest {
       node.publish(
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1)));
-      node.eventually(
-          () -> {
-            var registry = MeterRegistration.get(node.kit().system()).registry();
-            for (var meter : RaftMeter.values()) {
-              var found = registry.find(meter.meterName()).meters();
-              assertThat(found).describedAs(meter.meterName()).isNotEmpty();
-              assertThat(found)
-                  .allSatisfy(
-                      each ->
-                          assertThat(each.getId().getTags().stream().map(tag -> tag.getKey()))
-                              .containsExactlyInAnyOrderElementsOf(expectedTags(meter)));
-            }
-          });
+      node.eventually(() -> {
+        var registry = MeterRegistration.get(node.kit().system()).registry();
+        for (var meter : RaftMeter.values()) {
+          var found = registry.find(meter.meterName()).meters();
+          assertThat(found).describedAs(meter.meterName()).isNotEmpty();
+          assertThat(found)
+              .allSatisfy(each ->
+                  assertThat(each.getId().getTags().stream().map(tag -> tag.getKey()))
+                      .containsExactlyInAnyOrderElementsOf(expectedTags(meter)));
+        }
+      });
     }
   }
 

@@ -122,14 +122,13 @@ class ObservedClusterTest {
   }
 
   private void awaitSamples(String... samples) {
-    eventually(
-        () ->
-            assertThat(
-                    PrometheusExposition.of(nodes.get(0).system())
-                        .orElseThrow()
-                        .lines()
-                        .filter(line -> line.matches("pekko_raft_(cluster|entity)_.*")))
-                .contains(samples));
+    eventually(() ->
+        assertThat(
+                PrometheusExposition.of(nodes.get(0).system())
+                    .orElseThrow()
+                    .lines()
+                    .filter(line -> line.matches("pekko_raft_(cluster|entity)_.*")))
+            .contains(samples));
   }
 
   private List<String> infoLines() {
@@ -143,11 +142,10 @@ class ObservedClusterTest {
   @Order(1)
   @DisplayName("a healthy start logs at most 20 lines at INFO for each node")
   void quietStart() {
-    eventually(
-        () ->
-            assertThat(infoLines())
-                .filteredOn(line -> line.startsWith("This node leads"))
-                .hasSizeGreaterThanOrEqualTo(3));
+    eventually(() ->
+        assertThat(infoLines())
+            .filteredOn(line -> line.startsWith("This node leads"))
+            .hasSizeGreaterThanOrEqualTo(3));
     // The nodes share one log and do the same. A line for each group would add 48 lines.
     assertThat(infoLines()).hasSizeLessThanOrEqualTo(3 * 20);
   }

@@ -112,12 +112,11 @@ public final class ScrapedNode implements AutoCloseable {
     return SAMPLE
         .matcher(text())
         .results()
-        .map(
-            found ->
-                new Sample(
-                    found.group(1),
-                    Optional.ofNullable(found.group(2)).orElse(""),
-                    Double.parseDouble(found.group(3))))
+        .map(found ->
+            new Sample(
+                found.group(1),
+                Optional.ofNullable(found.group(2)).orElse(""),
+                Double.parseDouble(found.group(3))))
         .toList();
   }
 

@@ -111,13 +111,12 @@ class RepairImpactTest {
   void rivals(Data slow, Data fast) throws Exception {
     append(ID);
     store.write(new SaveSnapshot(ID, new SnapshotRecord(1, 7, codec.encodeAsync("s").join())));
-    store.beforeEachRequest(
-        request -> {
-          if (request instanceof Prune) {
-            store.beforeEachRequest(later -> {});
-            assertThat(cleanUp(fast)).isEqualTo(Status.DONE);
-          }
-        });
+    store.beforeEachRequest(request -> {
+      if (request instanceof Prune) {
+        store.beforeEachRequest(later -> {});
+        assertThat(cleanUp(fast)).isEqualTo(Status.DONE);
+      }
+    });
 
     assertThat(cleanUp(slow)).isEqualTo(Status.SKIPPED);
     assertThat(await(changes.inspect(ID)).hasData()).isTrue();
@@ -131,15 +130,14 @@ class RepairImpactTest {
       var snapshot = new SnapshotRecord(number, 7, codec.encodeAsync("s").join());
       store.write(new SaveSnapshot(ID, snapshot));
     }
-    store.beforeEachRequest(
-        request -> {
-          if (request instanceof Prune) {
-            store.beforeEachRequest(later -> {});
-            // The first call stands for the first batch, and the second one causes the conflict.
-            changes.await(changes.deleteOldSnapshots(ID, 1, Long.MAX_VALUE));
-            changes.await(changes.deleteEventsTo(ID, 2));
-          }
-        });
+    store.beforeEachRequest(request -> {
+      if (request instanceof Prune) {
+        store.beforeEachRequest(later -> {});
+        // The first call stands for the first batch, and the second one causes the conflict.
+        changes.await(changes.deleteOldSnapshots(ID, 1, Long.MAX_VALUE));
+        changes.await(changes.deleteEventsTo(ID, 2));
+      }
+    });
 
     assertThatThrownBy(() -> cleanUp(Data.SNAPSHOTS)).isInstanceOf(OutcomeUnknown.class);
   }
@@ -148,14 +146,13 @@ class RepairImpactTest {
   @DisplayName("the conflict of a reset says that the entity was deleted")
   void conflictOfReset() throws Exception {
     append(ID);
-    store.beforeEachRequest(
-        request -> {
-          if (request instanceof ResetNumbers reset) {
-            store.beforeEachRequest(later -> {});
-            var next = (int) reset.sequenceNr() + 1;
-            changes.await(changes.ask(TestEvents.append(ID, next, next)));
-          }
-        });
+    store.beforeEachRequest(request -> {
+      if (request instanceof ResetNumbers reset) {
+        store.beforeEachRequest(later -> {});
+        var next = (int) reset.sequenceNr() + 1;
+        changes.await(changes.ask(TestEvents.append(ID, next, next)));
+      }
+    });
     var cleanup = CleanupScope.ofId(Data.ENTITIES, ID).with(RepairOption.RESET_NUMBERS);
 
     assertThatThrownBy(() -> CleanupRun.applyAll(preview(cleanup), runOf(cleanup)::apply))

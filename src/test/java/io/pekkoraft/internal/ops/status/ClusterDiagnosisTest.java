@@ -287,10 +287,9 @@ class ClusterDiagnosisTest {
     var groups =
         Stream.of("raft-placement", "events-0", "events-1")
             .limit(1 + replicas)
-            .map(
-                name ->
-                    new ClusterStatus.Group(
-                        name, ClusterStatus.GroupState.HEALTHY, true, 1, replica, true))
+            .map(name ->
+                new ClusterStatus.Group(
+                    name, ClusterStatus.GroupState.HEALTHY, true, 1, replica, true))
             .toList();
 
     return ClusterDiagnosis.of(List.of(node), groups, List.of(), List.of(), false).stream()

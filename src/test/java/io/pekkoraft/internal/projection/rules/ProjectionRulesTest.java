@@ -315,16 +315,9 @@ class ProjectionRulesTest {
 
     var events =
         LongStream.of(1, 2)
-            .mapToObj(
-                number ->
-                    new EventRecord(
-                        number,
-                        0,
-                        "w",
-                        value(1).get(),
-                        "",
-                        Optional.empty(),
-                        Set.of("tag" + number)))
+            .mapToObj(number ->
+                new EventRecord(
+                    number, 0, "w", value(1).get(), "", Optional.empty(), Set.of("tag" + number)))
             .toList();
     group.execute(new EventRequest.Append("Cart|1", 0, events));
     var concerned =

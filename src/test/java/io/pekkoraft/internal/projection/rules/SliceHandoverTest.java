@@ -83,14 +83,13 @@ class SliceHandoverTest {
   private List<String> positions() {
     return SourcePositions.of(state()).stream()
         .sorted(Comparator.comparing(it -> it.feed().minSlice()))
-        .map(
-            it ->
-                "%d-%d %s %d"
-                    .formatted(
-                        it.feed().minSlice(),
-                        it.feed().maxSlice(),
-                        it.instance().orElse("none"),
-                        it.processedTo()))
+        .map(it ->
+            "%d-%d %s %d"
+                .formatted(
+                    it.feed().minSlice(),
+                    it.feed().maxSlice(),
+                    it.instance().orElse("none"),
+                    it.processedTo()))
         .toList();
   }
 

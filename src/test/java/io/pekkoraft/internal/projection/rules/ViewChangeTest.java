@@ -116,11 +116,10 @@ class ViewChangeTest {
   private static Commit largeCommit(int revision) {
     var changes =
         IntStream.range(0, ROWS)
-            .mapToObj(
-                row ->
-                    revision == 2 && row % 2 == 0
-                        ? TestRows.delete("" + row)
-                        : TestRows.put("" + row, ("" + revision).repeat(4000), "v" + revision))
+            .mapToObj(row ->
+                revision == 2 && row % 2 == 0
+                    ? TestRows.delete("" + row)
+                    : TestRows.put("" + row, ("" + revision).repeat(4000), "v" + revision))
             .toList();
     var offset =
         new StoredOffset("k", false, revision, 7, Optional.of(SourcePositions.payloadOf(revision)));

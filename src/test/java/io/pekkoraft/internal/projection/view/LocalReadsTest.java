@@ -280,14 +280,13 @@ class LocalReadsTest {
     var reader = new Instance("a", INDEXED, 0).append("a", "old").append("z", "old");
     var writer = new Instance("b", INDEXED, 0);
     history.clear();
-    writer.process(
-        rows -> {
-          rows.put("a", "new");
-          for (var row = 0; row < 20; row++) {
-            rows.put("m" + row, "-".repeat(20_000));
-          }
-          rows.put("z", "new");
-        });
+    writer.process(rows -> {
+      rows.put("a", "new");
+      for (var row = 0; row < 20; row++) {
+        rows.put("m" + row, "-".repeat(20_000));
+      }
+      rows.put("z", "new");
+    });
     // The first step has staged the change, and the second has applied its first rows.
     follower = history.get(2);
 

@@ -74,12 +74,11 @@ class SourceStartsTest {
     return now(
         gaps.admit(state(), key, feed, beginning)
             .thenRun(() -> register(key, feed))
-            .thenCompose(
-                done ->
-                    gaps.fixStart(
-                        feed.inAllSlices(),
-                        beginning,
-                        () -> CompletableFuture.completedStage(store.end()))));
+            .thenCompose(done ->
+                gaps.fixStart(
+                    feed.inAllSlices(),
+                    beginning,
+                    () -> CompletableFuture.completedStage(store.end()))));
   }
 
   private CompletableFuture<Long> begin(String key, Feed feed) {

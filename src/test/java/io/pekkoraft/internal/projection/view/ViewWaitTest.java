@@ -78,9 +78,8 @@ class ViewWaitTest implements TestClient {
     var reply = new CompletableFuture<R>();
     store
         .ask(request, timeout)
-        .whenComplete(
-            (result, failure) ->
-                replies.add(() -> LocalAsk.completing(reply).accept(result, failure)));
+        .whenComplete((result, failure) ->
+            replies.add(() -> LocalAsk.completing(reply).accept(result, failure)));
     return reply;
   }
 
@@ -388,11 +387,10 @@ class ViewWaitTest implements TestClient {
     commit("a", write("Order|2", 1, "a"));
 
     assertThat(List.of(wait, awaitEvent(ORDER, 3)))
-        .allSatisfy(
-            it ->
-                assertThat(failureOf(it))
-                    .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("skipped"));
+        .allSatisfy(it ->
+            assertThat(failureOf(it))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("skipped"));
     assertThat(awaitEvent(ORDER, 1).result).as("an earlier event").isCompleted();
     assertThat(awaitEvent("Order|2", 1).result).as("another entity").isCompleted();
     assertThat(awaitCurrent("a").result).isCompleted();

@@ -240,10 +240,9 @@ class AbandonedPromotionTest extends StandbyFixture {
   void crashedAndAbandoned() {
     var node = start(1);
     stopCluster();
-    whileFreezing(
-        () -> {
-          throw new CancellationException("The command was killed.");
-        });
+    whileFreezing(() -> {
+      throw new CancellationException("The command was killed.");
+    });
     assertThatThrownBy(() -> tryToPromote(/* isForced= */ false)).hasMessageContaining("killed");
     openByForce();
     var content = writeSegment();

@@ -73,12 +73,10 @@ abstract class ArchiveFixture {
 
   static boolean isIn(String method) {
     return StackWalker.getInstance()
-        .walk(
-            it ->
-                it.anyMatch(
-                    frame ->
-                        frame.getMethodName().equals(method)
-                            || frame.getClassName().endsWith("$" + method)));
+        .walk(it ->
+            it.anyMatch(frame ->
+                frame.getMethodName().equals(method)
+                    || frame.getClassName().endsWith("$" + method)));
   }
 
   /** The segment that has the last write so far. */

@@ -146,9 +146,8 @@ class ArchiveInDirectoryTest {
             throw new CancellationException();
           }
         };
-    assertThatThrownBy(
-            () ->
-                Backups.restoreArchive(archive.toString(), Optional.empty(), target, endWhenFilled))
+    assertThatThrownBy(() ->
+            Backups.restoreArchive(archive.toString(), Optional.empty(), target, endWhenFilled))
         .hasMessageContaining("Repeat it to resume");
 
     Backups.restoreArchive(archive.toString(), Optional.empty(), target, progress -> {});
@@ -335,13 +334,12 @@ class ArchiveInDirectoryTest {
     for (var node : nodes) {
       awaitValue(() -> status(node).warnings().toString(), it -> it.contains(first.folder()));
     }
-    awaitUntil(
-        () ->
-            NewestSegment.search(Archive.at(archive.toString()))
-                .catalog()
-                .flatMap(ArchiveCatalog::currentChain)
-                .filter(it -> !it.base().folder().equals(first.folder()))
-                .isPresent());
+    awaitUntil(() ->
+        NewestSegment.search(Archive.at(archive.toString()))
+            .catalog()
+            .flatMap(ArchiveCatalog::currentChain)
+            .filter(it -> !it.base().folder().equals(first.folder()))
+            .isPresent());
     assertThat(Archive.at(archive.toString()).planner().verify(progress -> {})).hasSize(1);
 
     awaitUntil(() -> await(PlacementAdmin.of(nodes.get(0)).status()).dataDirs().size() == 4);

@@ -245,14 +245,11 @@ class ArchiveOverNodesTest {
     var isOver = new AtomicBoolean();
     var writers =
         IntStream.range(0, 9)
-            .mapToObj(
-                i -> {
-                  var node = nodes.get(i % nodes.size());
-                  return writeUntil(
-                      isOver,
-                      node,
-                      Notebook.spawn(node, TestEvents.idInGroup("Load" + i, i / 3, 3)));
-                })
+            .mapToObj(i -> {
+              var node = nodes.get(i % nodes.size());
+              return writeUntil(
+                  isOver, node, Notebook.spawn(node, TestEvents.idInGroup("Load" + i, i / 3, 3)));
+            })
             .toList();
     try {
       fault.call();
@@ -281,19 +278,17 @@ class ArchiveOverNodesTest {
       "while S3 is away and the archiver changes, no write fails, and the archive then catches up"
           + " without a gap")
   void away() throws Exception {
-    underLoad(
-        () -> {
-          awaitArchived();
-          s3.kill();
-          awaitValue(
-              () -> status(nodes.get(0)),
-              it -> it.problem().isPresent() && it.age().toSeconds() >= 1);
-          for (var group : Node.get(nodes.get(0)).store().groups()) {
-            Transfers.transferLeadership(group.admin());
-          }
-          s3.start();
-          return awaitArchived();
-        });
+    underLoad(() -> {
+      awaitArchived();
+      s3.kill();
+      awaitValue(
+          () -> status(nodes.get(0)), it -> it.problem().isPresent() && it.age().toSeconds() >= 1);
+      for (var group : Node.get(nodes.get(0)).store().groups()) {
+        Transfers.transferLeadership(group.admin());
+      }
+      s3.start();
+      return awaitArchived();
+    });
 
     assertThat(ctl("archive --verify").exits(0).out())
         .contains("is intact")
@@ -331,34 +326,30 @@ class ArchiveOverNodesTest {
   void restores() throws Exception {
 
     var before = eventsAfter(Offset.noOffset(), nodes.get(0)).size();
-    underLoad(
-        () ->
-            awaitValue(
-                () -> eventsAfter(Offset.noOffset(), nodes.get(0)).size(),
-                it -> it > before + 200));
+    underLoad(() ->
+        awaitValue(
+            () -> eventsAfter(Offset.noOffset(), nodes.get(0)).size(), it -> it > before + 200));
     var order = eventsAfter(Offset.noOffset(), nodes.get(0));
     awaitArchived();
     systems.close();
 
     var target = RestoreTarget.of(List.of(directory.resolve("latest"))).withCluster(false);
     var reached = new AtomicLong();
-    assertThatThrownBy(
-            () ->
-                Backups.restoreArchive(
-                    location,
-                    Optional.empty(),
-                    target,
-                    step -> {
-                      if (step.fraction() > 0.9) {
-                        throw new CancellationException();
-                      }
-                      reached.set(step.bytes());
-                    }))
+    assertThatThrownBy(() ->
+            Backups.restoreArchive(
+                location,
+                Optional.empty(),
+                target,
+                step -> {
+                  if (step.fraction() > 0.9) {
+                    throw new CancellationException();
+                  }
+                  reached.set(step.bytes());
+                }))
         .hasMessageContaining("Repeat it to resume");
-    assertThatThrownBy(
-            () ->
-                Backups.restoreArchive(
-                    location, Optional.empty(), target.withCluster(true), step -> {}))
+    assertThatThrownBy(() ->
+            Backups.restoreArchive(
+                location, Optional.empty(), target.withCluster(true), step -> {}))
         .hasMessageContaining("another unfinished restore");
     var steps = new ArrayList<Long>();
     Backups.restoreArchive(location, Optional.empty(), target, step -> steps.add(step.bytes()));

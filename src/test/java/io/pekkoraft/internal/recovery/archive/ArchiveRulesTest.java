@@ -331,12 +331,11 @@ class ArchiveRulesTest extends ArchiveFixture {
         cluster
             .archive
             .planner()
-            .verify(
-                progress -> {
-                  if (!once.getAndSet(true)) {
-                    cluster.runFor(Duration.ofMinutes(30));
-                  }
-                });
+            .verify(progress -> {
+              if (!once.getAndSet(true)) {
+                cluster.runFor(Duration.ofMinutes(30));
+              }
+            });
 
     assertThat(ranges).singleElement().matches(it -> it.first().isAfter(first));
   }

@@ -15,11 +15,10 @@ class ArchiveThreadsTest {
   @DisplayName("the wait gives up on a task that hangs, and includes the cleanup that follows it")
   void awaitIdle() {
     var cleanup = new CompletableFuture<Void>();
-    threads.execute(
-        () -> {
-          locationAnswers.join();
-          threads.execute(() -> cleanup.complete(null));
-        });
+    threads.execute(() -> {
+      locationAnswers.join();
+      threads.execute(() -> cleanup.complete(null));
+    });
 
     assertThat(threads.awaitIdle(Duration.ofMillis(1))).isFalse();
 

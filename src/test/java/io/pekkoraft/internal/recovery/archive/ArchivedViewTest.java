@@ -98,9 +98,8 @@ class ArchivedViewTest {
         while (group.commit()) {}
         group
             .log()
-            .forEach(
-                batch ->
-                    batch.writeMarkers().forEach(writeMarker -> writes.add(writeMarker.last())));
+            .forEach(batch ->
+                batch.writeMarkers().forEach(writeMarker -> writes.add(writeMarker.last())));
       }
       assertThat(outcome).isCompletedWithValue(Outcome.COMMITTED);
       cluster.pass(Duration.ofMillis(5));
@@ -118,13 +117,12 @@ class ArchivedViewTest {
     var state = cluster.run(readState());
     var changes = new ArrayList<RowChange>();
     fold(events)
-        .forEach(
-            (key, count) ->
-                changes.add(
-                    new RowChange(
-                        TestRows.key(key),
-                        payload(count),
-                        List.of(payload(count).orElseThrow().bytes()))));
+        .forEach((key, count) ->
+            changes.add(
+                new RowChange(
+                    TestRows.key(key),
+                    payload(count),
+                    List.of(payload(count).orElseThrow().bytes()))));
     var last = events.get(events.size() - 1).offset();
     if (offsetIn(state).revision() == 2) {
       // They make the commit a large change, which a restore may cut at any of its writes.

@@ -82,10 +82,8 @@ class LocalRestoreTest extends StandbyFixture {
     var tables =
         Stream.of(names)
             .map(name -> PlacementFiles.in(directory.resolve(name + "/placement").toString()))
-            .peek(
-                it ->
-                    assertThat(it.saved().orElseThrow().table().dataDirNumberOf(it.id()))
-                        .isPresent())
+            .peek(it ->
+                assertThat(it.saved().orElseThrow().table().dataDirNumberOf(it.id())).isPresent())
             .map(it -> it.saved().orElseThrow().table());
     assertThat(tables.distinct()).hasSize(1);
     for (var name : names) {

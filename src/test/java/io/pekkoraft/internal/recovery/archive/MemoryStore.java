@@ -66,16 +66,15 @@ public final class MemoryStore implements ObjectStore {
 
   private void store(String name, ByteArrayOutputStream bytes) {
     uploadedBytes += bytes.size();
-    write(
-        () -> {
-          var former = objects.put(name, bytes.toByteArray());
-          // Only the reports of a standby are ever replaced.
-          if (former != null
-              && !name.startsWith("standby/")
-              && !Arrays.equals(former, bytes.toByteArray())) {
-            throw new AssertionError("The object " + name + " was replaced.");
-          }
-        });
+    write(() -> {
+      var former = objects.put(name, bytes.toByteArray());
+      // Only the reports of a standby are ever replaced.
+      if (former != null
+          && !name.startsWith("standby/")
+          && !Arrays.equals(former, bytes.toByteArray())) {
+        throw new AssertionError("The object " + name + " was replaced.");
+      }
+    });
   }
 
   /** Ignores the condition, so a late upload replaces the generation marker of another node. */
@@ -88,11 +87,10 @@ public final class MemoryStore implements ObjectStore {
   }
 
   private void write(Runnable change) {
-    access(
-        () -> {
-          upload.accept(change);
-          return true;
-        });
+    access(() -> {
+      upload.accept(change);
+      return true;
+    });
   }
 
   @Override
@@ -115,15 +113,14 @@ public final class MemoryStore implements ObjectStore {
 
   @Override
   public SortedMap<String, Long> list(String folder) {
-    return access(
-        () -> {
-          var sizes = new TreeMap<>(stale.subMap(folder, folder + "~"));
-          objects
-              .subMap(folder, folder + "~")
-              .forEach((name, content) -> sizes.put(name, (long) content.length));
-          sizes.keySet().removeIf(isListed.negate());
-          return sizes;
-        });
+    return access(() -> {
+      var sizes = new TreeMap<>(stale.subMap(folder, folder + "~"));
+      objects
+          .subMap(folder, folder + "~")
+          .forEach((name, content) -> sizes.put(name, (long) content.length));
+      sizes.keySet().removeIf(isListed.negate());
+      return sizes;
+    });
   }
 
   @Override

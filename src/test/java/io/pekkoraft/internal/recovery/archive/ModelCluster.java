@@ -540,23 +540,21 @@ final class ModelCluster {
 
   static List<InMemoryEventGroup> restoreBase(RollForward steps) {
     var restored =
-        Stream.generate(
-                () ->
-                    new InMemoryEventGroup(
-                        ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1))
+        Stream.generate(() ->
+                new InMemoryEventGroup(
+                    ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(steps.groups())
             .toList();
     for (var index = 0; index < steps.groups(); index++) {
       var group = index;
-      steps.readBase(
-          base ->
-              StagedGroups.readPages(
-                  base,
-                  group,
-                  new SimulatedFiles(),
-                  Path.of("/restore"),
-                  restored.get(group)::write,
-                  size -> {}));
+      steps.readBase(base ->
+          StagedGroups.readPages(
+              base,
+              group,
+              new SimulatedFiles(),
+              Path.of("/restore"),
+              restored.get(group)::write,
+              size -> {}));
     }
 
     return restored;

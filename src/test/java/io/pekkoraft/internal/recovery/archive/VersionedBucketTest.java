@@ -33,10 +33,9 @@ class VersionedBucketTest {
       var first = cluster.catchUp();
       for (var number = 1; number <= UNVERSIONED + SEGMENTS; number++) {
         if (number == UNVERSIONED) {
-          s3.client.putBucketVersioning(
-              it ->
-                  it.bucket(S3Server.BUCKET)
-                      .versioningConfiguration(to -> to.status(BucketVersioningStatus.ENABLED)));
+          s3.client.putBucketVersioning(it ->
+              it.bucket(S3Server.BUCKET)
+                  .versioningConfiguration(to -> to.status(BucketVersioningStatus.ENABLED)));
         }
         cluster.run(ModelCluster.append("A|1", number, number));
         cluster.step(Duration.ofSeconds(2));

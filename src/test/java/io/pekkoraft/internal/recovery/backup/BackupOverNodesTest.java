@@ -85,19 +85,18 @@ class BackupOverNodesTest {
 
     private void write(String id) {
       Account.deposit(system, id, TIMEOUT)
-          .whenComplete(
-              (balance, failure) -> {
-                if (failure != null) {
-                  ended.completeExceptionally(failure);
-                  return;
-                }
-                counts.put(id, balance.amount());
-                if (isStopped) {
-                  ended.complete(Done.done());
-                } else {
-                  write(id.equals(first) ? second : first);
-                }
-              });
+          .whenComplete((balance, failure) -> {
+            if (failure != null) {
+              ended.completeExceptionally(failure);
+              return;
+            }
+            counts.put(id, balance.amount());
+            if (isStopped) {
+              ended.complete(Done.done());
+            } else {
+              write(id.equals(first) ? second : first);
+            }
+          });
     }
   }
 

@@ -46,9 +46,8 @@ class ConsistentCutTest {
           + " read")
   void changed() {
     IntStream.range(1, 2 * GROUPS)
-        .forEach(
-            request ->
-                assertThatThrownBy(() -> handlesWithWritesBefore(request))
-                    .hasMessageContaining("has applied a write while it should have been paused"));
+        .forEach(request ->
+            assertThatThrownBy(() -> handlesWithWritesBefore(request))
+                .hasMessageContaining("has applied a write while it should have been paused"));
   }
 }

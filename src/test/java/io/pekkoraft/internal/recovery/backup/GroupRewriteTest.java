@@ -101,12 +101,11 @@ class GroupRewriteTest {
     before.keySet().stream()
         .filter(key -> !after.containsKey(key))
         .forEach(key -> changes.delete(key.toArray()));
-    after.forEach(
-        (key, value) -> {
-          if (!value.equals(before.get(key))) {
-            changes.put(key.toArray(), value.toArray());
-          }
-        });
+    after.forEach((key, value) -> {
+      if (!value.equals(before.get(key))) {
+        changes.put(key.toArray(), value.toArray());
+      }
+    });
     return changes.build();
   }
 

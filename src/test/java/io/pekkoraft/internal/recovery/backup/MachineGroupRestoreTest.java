@@ -217,22 +217,18 @@ class MachineGroupRestoreTest {
   }
 
   private void awaitSetWith(String name, Ticket ticket) throws Exception {
-    awaitUntil(
-        () -> {
-          try (var files = Files.walk(directory.resolve("archive"))) {
-            return files
-                .filter(
-                    file ->
-                        file.endsWith(BackupDirectory.CHECKSUMS)
-                            && file.toString().contains("machines-"))
-                .flatMap(
-                    file ->
-                        BackupDirectory.open(file.getParent()).manifest().machineGroups().stream())
-                .anyMatch(group -> group.name().equals(name) && group.index() >= ticket.index());
-          } catch (NoSuchFileException | UncheckedIOException notYetWrittenOrRenamed) {
-            return false;
-          }
-        });
+    awaitUntil(() -> {
+      try (var files = Files.walk(directory.resolve("archive"))) {
+        return files
+            .filter(file ->
+                file.endsWith(BackupDirectory.CHECKSUMS) && file.toString().contains("machines-"))
+            .flatMap(
+                file -> BackupDirectory.open(file.getParent()).manifest().machineGroups().stream())
+            .anyMatch(group -> group.name().equals(name) && group.index() >= ticket.index());
+      } catch (NoSuchFileException | UncheckedIOException notYetWrittenOrRenamed) {
+        return false;
+      }
+    });
   }
 
   /** Waits until the archive can restore the present, and returns that instant. */

@@ -90,10 +90,9 @@ class MachineGroupsOverNodesTest {
       var system = nodes.system("n1");
       var last = await(group.propose(new Draw()));
 
-      awaitUntil(
-          () ->
-              await(group.admin().status(PeerId.of("s1"))).orElseThrow().lastIndex().value()
-                  >= last.index());
+      awaitUntil(() ->
+          await(group.admin().status(PeerId.of("s1"))).orElseThrow().lastIndex().value()
+              >= last.index());
       var subscriber =
           group.subscribe(Ticket.class, LogIndex.of(last.index())).runWith(Sink.ignore(), system);
 
@@ -101,23 +100,21 @@ class MachineGroupsOverNodesTest {
       nodes.kill("n3");
       var admin = PlacementAdmin.of(system);
       var lost = Set.of("n2", "n3");
-      awaitUntil(
-          () ->
-              await(
-                  admin
-                      .planRecovery(lost)
-                      .thenCompose(plan -> admin.recover(lost, plan.id()))
-                      .handle((done, failure) -> failure == null)));
+      awaitUntil(() ->
+          await(
+              admin
+                  .planRecovery(lost)
+                  .thenCompose(plan -> admin.recover(lost, plan.id()))
+                  .handle((done, failure) -> failure == null)));
       // The survivor restarts after the decision is stored. A command that reached it before the
       // restart would have an unknown outcome.
-      awaitUntil(
-          () ->
-              await(
-                  group
-                      .admin()
-                      .members()
-                      .thenApply(members -> members.configuration().voters().size() == 1)
-                      .exceptionally(failure -> false)));
+      awaitUntil(() ->
+          await(
+              group
+                  .admin()
+                  .members()
+                  .thenApply(members -> members.configuration().voters().size() == 1)
+                  .exceptionally(failure -> false)));
 
       var ticket = await(group.propose(new Draw()));
       assertThat(ticket.count()).isEqualTo(2);

@@ -73,13 +73,11 @@ class PlainGroupBackupTest {
       nodes.put(PeerId.of(id), freeAddress());
     }
     var groups = new ArrayList<RaftGroup>();
-    nodes.forEach(
-        (id, address) -> {
-          var system = startNode(id.value(), address);
-          groups.add(
-              RaftGroup.spawn(
-                  system, "sum", id, nodes, SumMachine::new, RaftSettings.create(system)));
-        });
+    nodes.forEach((id, address) -> {
+      var system = startNode(id.value(), address);
+      groups.add(
+          RaftGroup.spawn(system, "sum", id, nodes, SumMachine::new, RaftSettings.create(system)));
+    });
     return groups;
   }
 
@@ -129,9 +127,8 @@ class PlainGroupBackupTest {
     await(start("a").get(0).propose(new SumMachine.Add(1)));
     Files.createDirectory(directory.resolve("a").resolve(StorageEngine.DIRECTORY));
 
-    assertThatThrownBy(
-            () ->
-                await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))
+    assertThatThrownBy(() ->
+            await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))
         .hasMessageContaining("has an event store or machine groups, but has not started them");
   }
 

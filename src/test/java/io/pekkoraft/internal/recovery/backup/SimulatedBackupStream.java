@@ -44,12 +44,11 @@ public final class SimulatedBackupStream {
     }
     return source
         .next(files.get(0))
-        .thenCompose(
-            chunk -> {
-              var hasEnded = chunk.size() == 0;
-              add(hasEnded ? BackupFrame.of(Kind.END_OF_FILE) : new BackupFrame(Kind.DATA, chunk));
-              return readFiles(hasEnded ? files.subList(1, files.size()) : files);
-            });
+        .thenCompose(chunk -> {
+          var hasEnded = chunk.size() == 0;
+          add(hasEnded ? BackupFrame.of(Kind.END_OF_FILE) : new BackupFrame(Kind.DATA, chunk));
+          return readFiles(hasEnded ? files.subList(1, files.size()) : files);
+        });
   }
 
   private void add(BackupFrame frame) {

@@ -190,10 +190,9 @@ class StagedGroupsTest {
     var backup = backupOf(List.of(SOUND));
     var scratch = Path.of("/scratch");
 
-    assertThatThrownBy(
-            () ->
-                StagedGroups.readPages(
-                    backup, 0, files, scratch, page -> assertThat(page).isNull(), size -> {}))
+    assertThatThrownBy(() ->
+            StagedGroups.readPages(
+                backup, 0, files, scratch, page -> assertThat(page).isNull(), size -> {}))
         .isInstanceOf(AssertionError.class);
     assertThat(files.list(scratch)).isEmpty();
   }

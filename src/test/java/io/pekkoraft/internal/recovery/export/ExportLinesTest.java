@@ -74,11 +74,10 @@ class ExportLinesTest {
   private List<String> names(Selection selection, long next) {
     var lines = export(group, selection, next);
     return lines.subList(1, lines.size() - 1).stream()
-        .map(
-            line ->
-                Stream.of("type", "namespace", "id", "sequenceNr")
-                    .map(line::path)
-                    .map(JsonNode::asText))
+        .map(line ->
+            Stream.of("type", "namespace", "id", "sequenceNr")
+                .map(line::path)
+                .map(JsonNode::asText))
         .map(words -> String.join(" ", words.filter(word -> !word.isEmpty()).toList()))
         .toList();
   }

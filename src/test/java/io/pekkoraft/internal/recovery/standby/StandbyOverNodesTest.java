@@ -344,11 +344,10 @@ class StandbyOverNodesTest {
         var deletion = new EventRequest.DeleteEvents("Note|1", 1);
         await(Node.get(former).client().ask(deletion, Notebook.TIMEOUT));
 
-        awaitUntil(
-            () -> {
-              work(node);
-              return !anyFileHas(data, secret);
-            });
+        awaitUntil(() -> {
+          work(node);
+          return !anyFileHas(data, secret);
+        });
       } finally {
         node.close();
       }

@@ -55,11 +55,10 @@ class MultipartTest {
         ? new CompletableFuture<>()
         : server
             .answer(message, part -> {})
-            .thenApply(
-                answer -> {
-                  assertThat(answer.length).isLessThanOrEqualTo(PART);
-                  return answer;
-                });
+            .thenApply(answer -> {
+              assertThat(answer.length).isLessThanOrEqualTo(PART);
+              return answer;
+            });
   }
 
   @Test

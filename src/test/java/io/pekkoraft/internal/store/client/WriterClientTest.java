@@ -196,12 +196,11 @@ class WriterClientTest implements EventTransport, PeerTransport {
                 new ListNamespaces(0, 1023),
                 new DeleteEntity("A|1", 2),
                 new Purge("A|1"))
-            .<CompletableFuture<?>>map(
-                request -> {
-                  var result = ask(request);
-                  host.runTasks();
-                  return result;
-                })
+            .<CompletableFuture<?>>map(request -> {
+              var result = ask(request);
+              host.runTasks();
+              return result;
+            })
             .toList();
     host.runTasks();
 
@@ -464,10 +463,8 @@ class WriterClientTest implements EventTransport, PeerTransport {
   void malformed() {
     var writes = holdWrites(2);
     var list = lists.get(0);
-    assertThatThrownBy(
-            () ->
-                ListFormat.readRequests(
-                    FORMAT, Arrays.copyOf(list.content, list.content.length - 1)))
+    assertThatThrownBy(() ->
+            ListFormat.readRequests(FORMAT, Arrays.copyOf(list.content, list.content.length - 1)))
         .isInstanceOf(RuntimeException.class);
 
     leader = Optional.empty();

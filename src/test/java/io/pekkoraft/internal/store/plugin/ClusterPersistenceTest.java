@@ -79,13 +79,12 @@ class ClusterPersistenceTest {
   private CompletionStage<String> keepWriting(
       ActorSystem<?> system, ActorRef<Notebook.Write> notebook, int entity) {
     return write(system, notebook, "x")
-        .thenCompose(
-            text -> {
-              acknowledged.incrementAndGet(entity);
-              return isWriting
-                  ? keepWriting(system, notebook, entity)
-                  : CompletableFuture.completedStage(text);
-            });
+        .thenCompose(text -> {
+          acknowledged.incrementAndGet(entity);
+          return isWriting
+              ? keepWriting(system, notebook, entity)
+              : CompletableFuture.completedStage(text);
+        });
   }
 
   /** Starts a live query, which fails at a gap or a repetition. */
@@ -146,12 +145,9 @@ class ClusterPersistenceTest {
               () ->
                   write(leaving, "Last|1", "bye")
                       .thenApply(lastWrite::complete)
-                      .thenApply(
-                          written ->
-                              peersStillServe.complete(
-                                  RaftNode.get(app)
-                                      .uidOf(RaftNode.get(leaving).address())
-                                      .isPresent()))
+                      .thenApply(written ->
+                          peersStillServe.complete(
+                              RaftNode.get(app).uidOf(RaftNode.get(leaving).address()).isPresent()))
                       .thenApply(written -> Done.done()));
       await(CoordinatedShutdown.get(leaving).runAll(CoordinatedShutdown.unknownReason()));
       await(leaving.getWhenTerminated());

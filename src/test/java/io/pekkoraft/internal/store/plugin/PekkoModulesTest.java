@@ -231,11 +231,10 @@ class PekkoModulesTest {
                         started.add(entity.getEntityId());
                         return Behaviors.ignore();
                       }));
-      awaitUntil(
-          () -> {
-            addressed.forEach(id -> region.tell(new ShardingEnvelope<>(id, "start")));
-            return started.containsAll(ids);
-          });
+      awaitUntil(() -> {
+        addressed.forEach(id -> region.tell(new ShardingEnvelope<>(id, "start")));
+        return started.containsAll(ids);
+      });
       PersistenceSystems.stop(node);
     }
   }

@@ -307,11 +307,10 @@ class PluginSettingsTest {
     var persistence =
         new PeerPersistence("raft|late/p1", "pekko-raft.local-journal", 0).factory(() -> 0);
     system.systemActorOf(
-        Behaviors.setup(
-            peer -> {
-              persistence.spawn(peer, probe.ref(), RaftDispatchers.PEERS_ID);
-              return Behaviors.empty();
-            }),
+        Behaviors.setup(peer -> {
+          persistence.spawn(peer, probe.ref(), RaftDispatchers.PEERS_ID);
+          return Behaviors.empty();
+        }),
         "late-peer",
         org.apache.pekko.actor.typed.Props.empty());
     probe.expectMessageClass(SelfMessage.Recovered.class, Duration.ofSeconds(20));

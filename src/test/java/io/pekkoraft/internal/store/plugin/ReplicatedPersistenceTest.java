@@ -148,11 +148,10 @@ class ReplicatedPersistenceTest {
     @Override
     public Receive createReceive() {
       return receiveBuilder()
-          .matchAny(
-              writes ->
-                  ((List<?>) writes)
-                      .forEach(
-                          events -> persistAll((List<?>) events, event -> outcomes.tell("stored"))))
+          .matchAny(writes ->
+              ((List<?>) writes)
+                  .forEach(
+                      events -> persistAll((List<?>) events, event -> outcomes.tell("stored"))))
           .build();
     }
 
@@ -251,11 +250,10 @@ class ReplicatedPersistenceTest {
     var store = PluginStore.get(system);
     await(store.ask(new SaveState("State|bad", TestEvents.state(1, 1, 5))));
 
-    assertThatThrownBy(
-            () ->
-                await(
-                    new ReplicatedDurableStateStore(store, Persistence.get(system))
-                        .getObject("State|bad")))
+    assertThatThrownBy(() ->
+            await(
+                new ReplicatedDurableStateStore(store, Persistence.get(system))
+                    .getObject("State|bad")))
         .isInstanceOf(ExecutionException.class);
   }
 
@@ -305,11 +303,9 @@ class ReplicatedPersistenceTest {
   @Test
   @DisplayName("the replicated journal is refused as the journal of the peers")
   void notForPeers() {
-    assertThatThrownBy(
-            () ->
-                systems.start(
-                    "circular",
-                    "pekko-raft.wal.journal-plugin-id = pekko-raft.persistence.journal"))
+    assertThatThrownBy(() ->
+            systems.start(
+                "circular", "pekko-raft.wal.journal-plugin-id = pekko-raft.persistence.journal"))
         .hasStackTraceContaining("names the replicated journal");
   }
 

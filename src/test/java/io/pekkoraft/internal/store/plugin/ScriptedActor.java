@@ -99,11 +99,10 @@ public class ScriptedActor extends AbstractPersistentActor {
   @Override
   public Receive createReceive() {
     return receiveBuilder()
-        .matchAny(
-            result -> {
-              see(result.getClass().getSimpleName());
-              getContext().stop(getSelf());
-            })
+        .matchAny(result -> {
+          see(result.getClass().getSimpleName());
+          getContext().stop(getSelf());
+        })
         .build();
   }
 

@@ -131,11 +131,10 @@ class LiveQueriesTest {
         hasDemand = true;
         reader
             .next()
-            .thenAccept(
-                chunk -> {
-                  hasDemand = !entries.addAll(chunk);
-                  demand();
-                })
+            .thenAccept(chunk -> {
+              hasDemand = !entries.addAll(chunk);
+              demand();
+            })
             .whenComplete((done, cause) -> failure = cause == null ? failure : cause);
       }
     }

@@ -123,12 +123,11 @@ class NodeReadersTest {
     useGroups(1);
     writeToRandomGroups(1000);
     var requests = new ArrayList<String>();
-    store.beforeEachRequest(
-        request -> {
-          if (!(request instanceof Watch watch && watch.waits())) {
-            requests.add(request.getClass().getSimpleName());
-          }
-        });
+    store.beforeEachRequest(request -> {
+      if (!(request instanceof Watch watch && watch.waits())) {
+        requests.add(request.getClass().getSimpleName());
+      }
+    });
 
     next(open(TAG, true));
 
@@ -312,11 +311,10 @@ class NodeReadersTest {
     store.write(append(TestEvents.idInGroup("A", 15, 16), 1, 10));
     store.forgetClock();
     var reader = open(TAG, false);
-    host.execute(
-        () -> {
-          store.forgetClock();
-          store.write(append(TestEvents.idInGroup("A", 0, 16), 1, 1000));
-        });
+    host.execute(() -> {
+      store.forgetClock();
+      store.write(append(TestEvents.idInGroup("A", 0, 16), 1, 1000));
+    });
 
     assertThat(rest(reader)).hasSize(1010);
   }

@@ -48,12 +48,11 @@ class FenceTest {
   void digest() {
     assertThat(
             Stream.of(List.of(1, 2), List.of(2, 1), List.of(3, 2))
-                .map(
-                    keys ->
-                        Fence.INITIAL
-                            .after(batch(0, 1, keys.get(0)))
-                            .after(batch(0, 2, keys.get(1)))
-                            .digest()))
+                .map(keys ->
+                    Fence.INITIAL
+                        .after(batch(0, 1, keys.get(0)))
+                        .after(batch(0, 2, keys.get(1)))
+                        .digest()))
         .doesNotHaveDuplicates();
   }
 

@@ -538,11 +538,10 @@ class NodeStoreTest {
   private void assertPendingAfterRestart(boolean mayHaveMissedDeletions) {
     store = restart();
     assertThat(store.pendingErasure())
-        .hasValueSatisfying(
-            pending -> {
-              assertThat(pending.since()).isEqualTo(DELETED);
-              assertThat(pending.hasDroppedReplica()).isEqualTo(mayHaveMissedDeletions);
-            });
+        .hasValueSatisfying(pending -> {
+          assertThat(pending.since()).isEqualTo(DELETED);
+          assertThat(pending.hasDroppedReplica()).isEqualTo(mayHaveMissedDeletions);
+        });
   }
 
   @Test

@@ -75,11 +75,10 @@ public final class StoreScenarios {
   private StoreScenarios(Cluster cluster) {
     this.cluster = cluster;
     this.random = cluster.random();
-    cluster.runInEachProcess(
-        process -> {
-          processes.put(process.peer(), process);
-          copies.start(process);
-        });
+    cluster.runInEachProcess(process -> {
+      processes.put(process.peer(), process);
+      copies.start(process);
+    });
   }
 
   static void run(long seed, String settings, BiConsumer<Cluster, StoreScenarios> scenario) {
@@ -91,12 +90,11 @@ public final class StoreScenarios {
   }
 
   private static void run(Simulation simulation, BiConsumer<Cluster, StoreScenarios> scenario) {
-    simulation.run(
-        cluster -> {
-          var scenarios = new StoreScenarios(cluster);
-          scenario.accept(cluster, scenarios);
-          scenarios.check();
-        });
+    simulation.run(cluster -> {
+      var scenarios = new StoreScenarios(cluster);
+      scenario.accept(cluster, scenarios);
+      scenarios.check();
+    });
   }
 
   /** Random faults, with writers that are often outdated. */

@@ -49,12 +49,11 @@ class EmptyRangesTest {
   /** Reports its puts at once, and takes effect when the result is run. */
   private Runnable beginWrite(Map<Integer, Boolean> changes) {
     if (ranges.beginWrite()) {
-      changes.forEach(
-          (key, isPut) ->
-              Optional.of(key)
-                  .filter(it -> isPut)
-                  .map(EmptyRangesTest::bytesOf)
-                  .ifPresent(ranges::put));
+      changes.forEach((key, isPut) ->
+          Optional.of(key)
+              .filter(it -> isPut)
+              .map(EmptyRangesTest::bytesOf)
+              .ifPresent(ranges::put));
     }
     return () -> {
       keys.putAll(changes);

@@ -73,14 +73,13 @@ class RocksEngineTest extends StorageEngineContract {
 
   private void putOneMib(StorageEngine.KeySpace space) {
     var random = new SplittableRandom(space.ordinal());
-    store.write(
-        changes -> {
-          for (var i = 0; i < 256; i++) {
-            var value = new byte[4096];
-            random.nextBytes(value);
-            changes.put(space, new byte[] {(byte) i}, value);
-          }
-        });
+    store.write(changes -> {
+      for (var i = 0; i < 256; i++) {
+        var value = new byte[4096];
+        random.nextBytes(value);
+        changes.put(space, new byte[] {(byte) i}, value);
+      }
+    });
     store.flush();
   }
 
@@ -104,10 +103,9 @@ class RocksEngineTest extends StorageEngineContract {
           }
           return found.stream().sorted().toList();
         };
-    store.write(
-        changes ->
-            IntStream.rangeClosed(0, 5000)
-                .forEach(it -> changes.put(DATA, key.apply(it), new byte[0])));
+    store.write(changes ->
+        IntStream.rangeClosed(0, 5000)
+            .forEach(it -> changes.put(DATA, key.apply(it), new byte[0])));
     var older = store.handle();
     store.write(
         changes -> IntStream.range(1, 5000).forEach(it -> changes.delete(DATA, key.apply(it))));
@@ -131,9 +129,8 @@ class RocksEngineTest extends StorageEngineContract {
     putOneMib(BATCHES);
     assertThat(bytesOnDisk()).isGreaterThan(2 * MIB);
 
-    store.write(
-        changes ->
-            IntStream.range(1, 256).forEach(i -> changes.delete(DATA, new byte[] {(byte) i})));
+    store.write(changes ->
+        IntStream.range(1, 256).forEach(i -> changes.delete(DATA, new byte[] {(byte) i})));
     store.write(changes -> changes.deleteBefore(BATCHES, hex("ffff")));
     store.compact(DATA);
     store.compact(BATCHES);
@@ -403,14 +400,13 @@ class RocksEngineTest extends StorageEngineContract {
     store.write(changes -> changes.put(DATA, hex("01"), hex("02")));
     var isRewritten = new AtomicBoolean();
     var lookups =
-        CompletableFuture.runAsync(
-            () -> {
-              while (!isRewritten.get()) {
-                try (var handle = store.handle()) {
-                  handle.get(DATA, hex("01"));
-                }
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (!isRewritten.get()) {
+            try (var handle = store.handle()) {
+              handle.get(DATA, hex("01"));
+            }
+          }
+        });
 
     var areGone = store.rewrite();
     isRewritten.set(true);
@@ -425,11 +421,10 @@ class RocksEngineTest extends StorageEngineContract {
   void erases() throws IOException {
     var deleted = Marker.random();
     var compressed = new Marker("AB".repeat(300));
-    store.write(
-        changes -> {
-          changes.put(DATA, hex("01"), deleted.bytes());
-          changes.put(DATA, hex("02"), compressed.bytes());
-        });
+    store.write(changes -> {
+      changes.put(DATA, hex("01"), deleted.bytes());
+      changes.put(DATA, hex("02"), compressed.bytes());
+    });
     var handle = store.handle();
     store.write(changes -> changes.put(DATA, hex("01"), hex("")));
     store.compact(DATA);

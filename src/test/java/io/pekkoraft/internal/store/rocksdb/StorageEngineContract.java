@@ -178,13 +178,12 @@ abstract class StorageEngineContract {
   @Test
   @DisplayName("the last change of a key in a write wins, and an empty value is a value")
   void lastChangeWins() {
-    store.write(
-        changes -> {
-          changes.put(DATA, hex("01"), hex("01"));
-          changes.delete(DATA, hex("01"));
-          changes.delete(DATA, hex("02"));
-          changes.put(DATA, hex("02"), hex(""));
-        });
+    store.write(changes -> {
+      changes.put(DATA, hex("01"), hex("01"));
+      changes.delete(DATA, hex("01"));
+      changes.delete(DATA, hex("02"));
+      changes.put(DATA, hex("02"), hex(""));
+    });
     try (var handle = store.handle()) {
       assertThat(handle.get(DATA, hex("01"))).isEmpty();
       assertThat(handle.get(DATA, hex("02")).orElseThrow()).isEmpty();

@@ -86,13 +86,12 @@ class DeletedKeysTest {
 
     try (var files = new LocalFiles(16 << 20);
         var engine = files.open(directory)) {
-      engine.write(
-          changes -> {
-            for (var i = 0; i < 10_000; i++) {
-              changes.delete(DATA, new Keys("B|" + i).sweepMark());
-            }
-            put(changes, group);
-          });
+      engine.write(changes -> {
+        for (var i = 0; i < 10_000; i++) {
+          changes.delete(DATA, new Keys("B|" + i).sweepMark());
+        }
+        put(changes, group);
+      });
 
       var feed = new Feed(Feed.Kind.EVENTS_BY_TYPE, "A");
       assertThat(TestEvents.entries(new BoundedHandle(engine.handle()), feed)).hasSize(1);
@@ -112,13 +111,12 @@ class DeletedKeysTest {
     }
     try (var files = new LocalFiles(256 << 20);
         var engine = files.open(directory)) {
-      engine.write(
-          changes -> {
-            deleteEntries(changes, "Cart", DELETED);
-            deleteEntries(changes, "Gone", 10_000);
-            deleteEntries(changes, "B", 3);
-            put(changes, group);
-          });
+      engine.write(changes -> {
+        deleteEntries(changes, "Cart", DELETED);
+        deleteEntries(changes, "Gone", 10_000);
+        deleteEntries(changes, "B", 3);
+        put(changes, group);
+      });
       var handle = new BoundedHandle(engine.handle());
       var carts = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Cart");
 

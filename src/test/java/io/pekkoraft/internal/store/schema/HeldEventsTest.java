@@ -132,16 +132,15 @@ class HeldEventsTest {
   void manyTags() {
     var events =
         LongStream.rangeClosed(1, 1000)
-            .mapToObj(
-                number ->
-                    new EventRecord(
-                        number,
-                        7,
-                        "w",
-                        TestEvents.payload(1),
-                        "",
-                        Optional.empty(),
-                        Set.of("t" + number)))
+            .mapToObj(number ->
+                new EventRecord(
+                    number,
+                    7,
+                    "w",
+                    TestEvents.payload(1),
+                    "",
+                    Optional.empty(),
+                    Set.of("t" + number)))
             .toList();
     group.execute(new Append(ID, 0, events));
 

@@ -75,11 +75,10 @@ class RegroupingTest {
       var numbers = new TreeMap<String, List<Long>>();
       for (var group : all) {
         TestEvents.entries(group, feed)
-            .forEach(
-                entry ->
-                    numbers
-                        .computeIfAbsent(entry.persistenceId(), id -> new ArrayList<>())
-                        .add(entry.number()));
+            .forEach(entry ->
+                numbers
+                    .computeIfAbsent(entry.persistenceId(), id -> new ArrayList<>())
+                    .add(entry.number()));
       }
       return numbers;
     }
@@ -236,10 +235,9 @@ class RegroupingTest {
     old.writeRound(1);
     var back = old.regrouped(3).regrouped(1);
 
-    FEEDS.forEach(
-        feed ->
-            assertThat(TestEvents.entries(back.all().get(0), feed))
-                .isEqualTo(TestEvents.entries(old.all().get(0), feed)));
+    FEEDS.forEach(feed ->
+        assertThat(TestEvents.entries(back.all().get(0), feed))
+            .isEqualTo(TestEvents.entries(old.all().get(0), feed)));
   }
 
   @Test

@@ -251,9 +251,8 @@ class RequestRulesTest {
   void retention() {
     appendThousands();
     LongStream.rangeClosed(1, 3000)
-        .forEach(
-            number ->
-                store.execute(new SaveSnapshot(ID, snapshot(number, number == 5 ? 100_000 : 1))));
+        .forEach(number ->
+            store.execute(new SaveSnapshot(ID, snapshot(number, number == 5 ? 100_000 : 1))));
 
     store.execute(new DeleteEvents(ID, 2999));
     store.execute(new DeleteSnapshots(ID, SnapshotCriteria.upTo(2999)));

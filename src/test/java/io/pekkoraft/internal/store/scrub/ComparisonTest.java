@@ -46,10 +46,9 @@ class ComparisonTest {
     var all =
         answers
             .chars()
-            .mapToObj(
-                it ->
-                    new ComparisonResult.Answer<>(
-                        (char) Character.toLowerCase(it), Character.isUpperCase(it)))
+            .mapToObj(it ->
+                new ComparisonResult.Answer<>(
+                    (char) Character.toLowerCase(it), Character.isUpperCase(it)))
             .toList();
 
     assertThat(ComparisonResult.of('a', all, replicas)).isEqualTo(expected);

@@ -100,11 +100,10 @@ class SelfHealingTest {
       var engine = engineOf("n3");
       var file = flipAnyBit(database("n3"));
       // A compaction may have read the file just before, and then deletes it.
-      awaitUntil(
-          () -> {
-            recoverAndWrite();
-            return !engineOf("n3").equals(engine) || Files.notExists(file);
-          });
+      awaitUntil(() -> {
+        recoverAndWrite();
+        return !engineOf("n3").equals(engine) || Files.notExists(file);
+      });
       awaitSound();
     }
     leadFrom("n3");
@@ -238,13 +237,12 @@ class SelfHealingTest {
   /** The innermost calls of each thread that runs or waits in the event store. */
   private static List<String> threadsInEventStore() {
     return Thread.getAllStackTraces().values().stream()
-        .map(
-            stack ->
-                Stream.of(stack)
-                    .filter(call -> call.getClassName().contains(".eventstore."))
-                    .map(call -> call.getFileName() + ":" + call.getLineNumber())
-                    .limit(8)
-                    .toList())
+        .map(stack ->
+            Stream.of(stack)
+                .filter(call -> call.getClassName().contains(".eventstore."))
+                .map(call -> call.getFileName() + ":" + call.getLineNumber())
+                .limit(8)
+                .toList())
         .filter(calls -> !calls.isEmpty())
         .map(calls -> "A thread is at " + calls)
         .sorted()

@@ -49,9 +49,8 @@ public final class SimulatedCopies {
         () ->
             answer
                 .get()
-                .whenComplete(
-                    (reply, failure) ->
-                        holder.send(from, true, () -> complete(result, reply, failure)));
+                .whenComplete((reply, failure) ->
+                    holder.send(from, true, () -> complete(result, reply, failure)));
     from.send(holder, true, handle);
     return result;
   }

@@ -88,9 +88,8 @@ class EventWriterTest {
     group.settle();
 
     assertThat(reads)
-        .allSatisfy(
-            read ->
-                assertThat(read).isCompletedWithValueMatching(id -> id.highestSequenceNr() == 1));
+        .allSatisfy(read ->
+            assertThat(read).isCompletedWithValueMatching(id -> id.highestSequenceNr() == 1));
     assertThat(group.fenceReads).isEqualTo(1);
   }
 
@@ -541,11 +540,10 @@ class EventWriterTest {
     group.settleWithTimers();
 
     assertThat(List.of(inFlight, interrupted))
-        .allSatisfy(
-            write ->
-                assertThat(failureOf(write))
-                    .isInstanceOf(OutcomeUnknown.class)
-                    .hasMessageContaining("the test's rule"));
+        .allSatisfy(write ->
+            assertThat(failureOf(write))
+                .isInstanceOf(OutcomeUnknown.class)
+                .hasMessageContaining("the test's rule"));
     assertThat(group.fence.epoch()).isEqualTo(2);
     assertThat(one.run(append("A|2", 1, 1))).isCompletedWithValue(Done.done());
   }

@@ -160,13 +160,10 @@ public final class FencingScenarios {
               process.self::nanoTime,
               random);
       var spawned = new AtomicReference<ActorRef<WriterClient.Message>>(system.ignoreRef());
-      process.self.run(
-          () ->
-              spawned.set(
-                  system.systemActorOf(
-                      WriterClient.create(setup, this, 1),
-                      "client-" + uid,
-                      RaftDispatchers.PEERS)));
+      process.self.run(() ->
+          spawned.set(
+              system.systemActorOf(
+                  WriterClient.create(setup, this, 1), "client-" + uid, RaftDispatchers.PEERS)));
       this.client = spawned.get();
       incarnations.add(this);
       cluster.later(upTo(100), this::keepWriting);
@@ -174,11 +171,10 @@ public final class FencingScenarios {
 
     <R> CompletableFuture<R> ask(EventRequest<R> request) {
       var result = new CompletableFuture<R>();
-      process.self.run(
-          () ->
-              client.tell(
-                  new StoreRequest<>(
-                      request, process.self.nanoTime(), TIMEOUT, LocalAsk.completing(result))));
+      process.self.run(() ->
+          client.tell(
+              new StoreRequest<>(
+                  request, process.self.nanoTime(), TIMEOUT, LocalAsk.completing(result))));
       return result;
     }
 
@@ -187,18 +183,17 @@ public final class FencingScenarios {
         return;
       }
       ask(nextWrite())
-          .whenComplete(
-              (done, failure) -> {
-                if (failure == null) {
-                  writes++;
-                } else if (failure instanceof CommandRefused) {
-                  wasRefused = true;
-                  refusals++;
-                } else {
-                  ask(new Describe(id)).thenAccept(this::continueFrom);
-                }
-                cluster.later(upTo(isEvicted && !wasRefused ? 200 : 4000), this::keepWriting);
-              });
+          .whenComplete((done, failure) -> {
+            if (failure == null) {
+              writes++;
+            } else if (failure instanceof CommandRefused) {
+              wasRefused = true;
+              refusals++;
+            } else {
+              ask(new Describe(id)).thenAccept(this::continueFrom);
+            }
+            cluster.later(upTo(isEvicted && !wasRefused ? 200 : 4000), this::keepWriting);
+          });
     }
 
     void continueFrom(IdSummary stored) {
@@ -270,11 +265,10 @@ public final class FencingScenarios {
     this.random = cluster.random();
     this.peers = List.copyOf(cluster.peers());
     var copies = new SimulatedCopies();
-    cluster.runInEachProcess(
-        process -> {
-          copies.start(process);
-          processes.put(process.peer(), new Process(process));
-        });
+    cluster.runInEachProcess(process -> {
+      copies.start(process);
+      processes.put(process.peer(), new Process(process));
+    });
   }
 
   /** Two virtual minutes of faults and evictions. The log is short, so followers need copies. */

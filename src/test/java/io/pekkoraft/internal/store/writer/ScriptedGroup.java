@@ -172,10 +172,9 @@ final class ScriptedGroup {
     @Override
     public void readFence(BiConsumer<Fence, Throwable> callback) {
       fenceReads++;
-      reads.add(
-          () ->
-              callback.accept(
-                  isCutOff ? null : fence, isCutOff ? new NotLeader(Optional.empty()) : null));
+      reads.add(() ->
+          callback.accept(
+              isCutOff ? null : fence, isCutOff ? new NotLeader(Optional.empty()) : null));
     }
 
     @Override

@@ -64,9 +64,8 @@ public final class ScriptedStore implements TestClient {
     if (request instanceof Fetch && !reply.isCompletedExceptionally()) {
       count((FeedPage) reply.join());
     } else if (request instanceof Watch) {
-      reply.thenAccept(
-          progress ->
-              ((GroupProgress) progress).updates().forEach(it -> it.page().ifPresent(this::count)));
+      reply.thenAccept(progress ->
+          ((GroupProgress) progress).updates().forEach(it -> it.page().ifPresent(this::count)));
     }
     return reply;
   }

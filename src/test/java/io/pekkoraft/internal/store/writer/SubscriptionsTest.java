@@ -61,13 +61,12 @@ class SubscriptionsTest {
   private Watch watch(Fetch... fetches) {
     var subscriptions =
         Stream.of(fetches)
-            .map(
-                it ->
-                    new FeedSubscription(
-                        FeedTopic.of(it.feed()).hash(),
-                        it.feed().minSlice(),
-                        it.feed().maxSlice(),
-                        Optional.of(it)))
+            .map(it ->
+                new FeedSubscription(
+                    FeedTopic.of(it.feed()).hash(),
+                    it.feed().minSlice(),
+                    it.feed().maxSlice(),
+                    Optional.of(it)))
             .toList();
     return new Watch(0, start, Watch.NEXT_WRITE, true, subscriptions, /* isSelective= */ true);
   }

@@ -91,10 +91,9 @@ class TimeTest {
     assertThat(foundSince(time, group.data(), written)).isEqualTo(expected);
 
     var halves =
-        Stream.generate(
-                () ->
-                    new InMemoryEventGroup(
-                        ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1))
+        Stream.generate(() ->
+                new InMemoryEventGroup(
+                    ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(2)
             .toList();
     OfflineRegrouping.copy(List.of(group.data()), halves);

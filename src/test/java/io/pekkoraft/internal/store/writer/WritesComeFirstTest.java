@@ -132,10 +132,9 @@ class WritesComeFirstTest {
     assertThat(commitsUntil(one.submit(append("A|1", 1, 1))))
         .isLessThanOrEqualTo(LargeSnapshots.MAX_UNCOMMITTED + 1);
     group.settle();
-    saves.forEach(
-        save ->
-            assertThat(one.run(recover(save.persistenceId())).join().snapshot())
-                .contains(save.snapshot()));
+    saves.forEach(save ->
+        assertThat(one.run(recover(save.persistenceId())).join().snapshot())
+            .contains(save.snapshot()));
   }
 
   @Test

@@ -49,10 +49,9 @@ class CassandraHistoryTest {
     String history() {
       return rows.stream()
           .map(SourceRow::item)
-          .map(
-              item ->
-                  (item instanceof EntityItem.Event it ? it.value().writer() : "deleted")
-                      + item.number())
+          .map(item ->
+              (item instanceof EntityItem.Event it ? it.value().writer() : "deleted")
+                  + item.number())
           .collect(Collectors.joining(" "));
     }
 

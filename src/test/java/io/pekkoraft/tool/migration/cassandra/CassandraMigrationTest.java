@@ -399,12 +399,11 @@ class CassandraMigrationTest {
             PROJECTION,
             source,
             () ->
-                Handler.fromFunction(
-                    envelope -> {
-                      seen.addIfAbsent(
-                          "Event " + envelope.sequenceNr() + " of " + envelope.persistenceId());
-                      return completedStage(Done.done());
-                    }));
+                Handler.fromFunction(envelope -> {
+                  seen.addIfAbsent(
+                      "Event " + envelope.sequenceNr() + " of " + envelope.persistenceId());
+                  return completedStage(Done.done());
+                }));
     raft.systemActorOf(ProjectionBehavior.create(projection), "mail", Props.empty());
     awaitUntil(() -> seen.size() >= events);
     return seen;
@@ -429,11 +428,10 @@ class CassandraMigrationTest {
             "snapshot_data",
             "$_projection.offset_store",
             "offset")
-        .forEach(
-            (table, column) -> {
-              all.addAll(cql("SELECT JSON * FROM " + table));
-              all.addAll(cql("SELECT writetime(" + column + ") FROM " + table));
-            });
+        .forEach((table, column) -> {
+          all.addAll(cql("SELECT JSON * FROM " + table));
+          all.addAll(cql("SELECT writetime(" + column + ") FROM " + table));
+        });
     return all;
   }
 

@@ -532,13 +532,12 @@ class ExportSourceTest {
     var encoded =
         Pattern.compile("\"((?:[A-Za-z0-9+/]{4}){1,50}[A-Za-z0-9+/]{2}[A-Za-z0-9+/=]{2})\"");
     return Files.readAllLines(Path.of(path(file))).stream()
-        .filter(
-            line ->
-                encoded
-                    .matcher(line)
-                    .results()
-                    .map(it -> new String(Base64.getDecoder().decode(it.group(1)), UTF_8))
-                    .anyMatch(it -> it.contains("@example.org")))
+        .filter(line ->
+            encoded
+                .matcher(line)
+                .results()
+                .map(it -> new String(Base64.getDecoder().decode(it.group(1)), UTF_8))
+                .anyMatch(it -> it.contains("@example.org")))
         .count();
   }
 

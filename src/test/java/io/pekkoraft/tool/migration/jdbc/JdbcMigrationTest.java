@@ -315,11 +315,10 @@ class JdbcMigrationTest {
                 EventSourcedProvider.<String>eventsByTag(
                     raft, RaftReadJournal.Identifier(), "notes"),
                 () ->
-                    Handler.fromFunction(
-                        envelope -> {
-                          published.incrementAndGet();
-                          return CompletableFuture.completedFuture(Done.done());
-                        })));
+                    Handler.fromFunction(envelope -> {
+                      published.incrementAndGet();
+                      return CompletableFuture.completedFuture(Done.done());
+                    })));
     awaitUntil(() -> published.get() == events);
     stop(raft, projection);
   }

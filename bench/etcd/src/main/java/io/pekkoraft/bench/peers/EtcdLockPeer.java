@@ -30,11 +30,10 @@ public final class EtcdLockPeer extends EtcdPeer {
     locks
         .lock(NAME, lease)
         .thenCompose(held -> locks.unlock(held.getKey()))
-        .whenComplete(
-            (released, failure) -> {
-              unusedLeases.add(lease);
-              callback.completed(failure);
-            });
+        .whenComplete((released, failure) -> {
+          unusedLeases.add(lease);
+          callback.completed(failure);
+        });
   }
 
   private long takeLease() {

@@ -86,11 +86,10 @@ public class EtcdPeer implements RaftPeer {
                 "--log-level=warn"));
     options
         .electionTimeout()
-        .ifPresent(
-            timeout -> {
-              command.add("--election-timeout=" + timeout.toMillis());
-              command.add("--heartbeat-interval=" + timeout.toMillis() / 10);
-            });
+        .ifPresent(timeout -> {
+          command.add("--election-timeout=" + timeout.toMillis());
+          command.add("--heartbeat-interval=" + timeout.toMillis() / 10);
+        });
     return command;
   }
 

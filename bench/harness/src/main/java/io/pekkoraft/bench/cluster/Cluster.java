@@ -52,11 +52,10 @@ public final class Cluster implements AutoCloseable {
   static {
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () -> {
-                  shuttingDown = true;
-                  OPEN.forEach(Cluster::close);
-                }));
+            new Thread(() -> {
+              shuttingDown = true;
+              OPEN.forEach(Cluster::close);
+            }));
   }
 
   private final RaftSystem system;
@@ -93,14 +92,13 @@ public final class Cluster implements AutoCloseable {
     var options =
         first.numbers().stream()
             .limit(system.processes())
-            .map(
-                peer ->
-                    new PeerOptions(
-                        peer,
-                        system.peers(),
-                        first.firstPort(),
-                        data.resolve("" + peer),
-                        electionTimeout))
+            .map(peer ->
+                new PeerOptions(
+                    peer,
+                    system.peers(),
+                    first.firstPort(),
+                    data.resolve("" + peer),
+                    electionTimeout))
             .toList();
     var cluster = new Cluster(system, directories, options);
     OPEN.add(cluster);

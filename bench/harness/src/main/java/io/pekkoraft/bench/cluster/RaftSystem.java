@@ -104,15 +104,14 @@ public record RaftSystem(
     return ALL.stream()
         .filter(system -> system.name.equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "Unknown system "
-                        + name
-                        + "; known are "
-                        + String.join(", ", names())
-                        + ", pekko-raft:FILE with a configuration file, and pekko-raft@DIRECTORY"
-                        + " with another checkout"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "Unknown system "
+                    + name
+                    + "; known are "
+                    + String.join(", ", names())
+                    + ", pekko-raft:FILE with a configuration file, and pekko-raft@DIRECTORY"
+                    + " with another checkout"));
   }
 
   public static List<String> names() {

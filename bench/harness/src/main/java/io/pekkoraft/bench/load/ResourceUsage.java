@@ -51,12 +51,11 @@ public record ResourceUsage(
    */
   private static long cpuNanos(Path task) {
     return lines(task.resolve("stat")).stream()
-        .mapToLong(
-            line -> {
-              // The name of the process, in parentheses, may contain spaces.
-              var fields = line.substring(line.lastIndexOf(')') + 2).split(" ");
-              return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * CLOCK_TICK_NANOS;
-            })
+        .mapToLong(line -> {
+          // The name of the process, in parentheses, may contain spaces.
+          var fields = line.substring(line.lastIndexOf(')') + 2).split(" ");
+          return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * CLOCK_TICK_NANOS;
+        })
         .sum();
   }
 

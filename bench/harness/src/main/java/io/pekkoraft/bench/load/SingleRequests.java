@@ -54,14 +54,13 @@ public final class SingleRequests {
   private static boolean succeeds(Request request, Duration limit) throws InterruptedException {
     var reply = new CompletableFuture<Void>();
     try {
-      request.send(
-          failure -> {
-            if (failure == null) {
-              reply.complete(null);
-            } else {
-              reply.completeExceptionally(failure);
-            }
-          });
+      request.send(failure -> {
+        if (failure == null) {
+          reply.complete(null);
+        } else {
+          reply.completeExceptionally(failure);
+        }
+      });
       reply.get(limit.toNanos(), TimeUnit.NANOSECONDS);
       return true;
     } catch (ExecutionException | TimeoutException e) {

@@ -57,10 +57,9 @@ public record Summary(List<Run> runs, String subject, Collection<String> others)
   public Optional<Best> best(Workload workload, Metric metric) {
     return others.stream()
         .filter(system -> workload.operation() != Operation.READ || !readsWithoutQuorum(system))
-        .flatMap(
-            system ->
-                spread(system, workload, metric).stream()
-                    .map(spread -> new Best(system, spread.median())))
+        .flatMap(system ->
+            spread(system, workload, metric).stream()
+                .map(spread -> new Best(system, spread.median())))
         .reduce((one, next) -> metric.isBetter(next.median(), one.median()) ? next : one);
   }
 

@@ -72,12 +72,11 @@ public final class MicroRaftPeer implements RaftPeer {
     var config = RaftConfig.newBuilder();
     options
         .electionTimeout()
-        .ifPresent(
-            timeout ->
-                config
-                    .setLeaderHeartbeatPeriodSecs(1)
-                    .setLeaderHeartbeatTimeoutSecs(Math.max(2, timeout.toSeconds()))
-                    .setLeaderElectionTimeoutMillis(timeout.toMillis()));
+        .ifPresent(timeout ->
+            config
+                .setLeaderHeartbeatPeriodSecs(1)
+                .setLeaderHeartbeatTimeoutSecs(Math.max(2, timeout.toSeconds()))
+                .setLeaderElectionTimeoutMillis(timeout.toMillis()));
     return config.build();
   }
 

@@ -107,11 +107,10 @@ final class LoadGenerator {
         LockSupport.parkNanos(due - System.nanoTime());
       }
       send(randomAccount())
-          .whenComplete(
-              (balance, failure) -> {
-                record(due, balance, failure);
-                finished.release();
-              });
+          .whenComplete((balance, failure) -> {
+            record(due, balance, failure);
+            finished.release();
+          });
       next += (long) (gaps.nextExponential() * 1e9 / perSecond);
     }
     finished.acquire(sent);
@@ -130,20 +129,19 @@ final class LoadGenerator {
 
   private void sendAndContinue(int account, long began, CountDownLatch finished) {
     send(account)
-        .whenComplete(
-            (balance, failure) -> {
-              record(began, balance, failure);
-              if (failure == null) {
-                sendNext(finished);
-              } else {
-                CompletableFuture.delayedExecutor(
-                        PAUSE_AFTER_FAILURE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-                    .execute(
-                        load.millis() == 0
-                            ? () -> sendAndContinue(account, began, finished)
-                            : () -> sendNext(finished));
-              }
-            });
+        .whenComplete((balance, failure) -> {
+          record(began, balance, failure);
+          if (failure == null) {
+            sendNext(finished);
+          } else {
+            CompletableFuture.delayedExecutor(
+                    PAUSE_AFTER_FAILURE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(
+                    load.millis() == 0
+                        ? () -> sendAndContinue(account, began, finished)
+                        : () -> sendNext(finished));
+          }
+        });
   }
 
   private int randomAccount() {

@@ -281,13 +281,12 @@ public final class Node {
     var elections = new AtomicLong();
     var listener =
         system.systemActorOf(
-            Behaviors.<RoleChanged>receiveMessage(
-                change -> {
-                  if (change.role() == RaftStatus.Role.LEADER) {
-                    elections.incrementAndGet();
-                  }
-                  return Behaviors.same();
-                }),
+            Behaviors.<RoleChanged>receiveMessage(change -> {
+              if (change.role() == RaftStatus.Role.LEADER) {
+                elections.incrementAndGet();
+              }
+              return Behaviors.same();
+            }),
             "elections",
             Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RoleChanged.class, listener));

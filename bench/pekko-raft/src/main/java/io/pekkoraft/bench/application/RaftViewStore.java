@@ -60,15 +60,14 @@ record RaftViewStore(ActorSystem<?> system) implements ViewStore {
     var reader = ViewReader.of(system, View.of(ViewsBenchmark.COMPLETE_VIEW, Counter.class));
     return (id, command) ->
         bank.ask(id, command)
-            .thenCompose(
-                balance -> {
-                  var key = ViewStore.keyOf(new Deposited(1, balance.lastMemo(), true));
-                  var sequenceNr = balance.cents(); // Each deposit has one cent.
-                  return reader
-                      .awaitEvent(Account.persistenceIdOf(id).id(), sequenceNr, WAIT)
-                      .thenCompose(done -> reader.get(key))
-                      .thenApply(row -> row.map(found -> balance).orElseThrow());
-                });
+            .thenCompose(balance -> {
+              var key = ViewStore.keyOf(new Deposited(1, balance.lastMemo(), true));
+              var sequenceNr = balance.cents(); // Each deposit has one cent.
+              return reader
+                  .awaitEvent(Account.persistenceIdOf(id).id(), sequenceNr, WAIT)
+                  .thenCompose(done -> reader.get(key))
+                  .thenApply(row -> row.map(found -> balance).orElseThrow());
+            });
   }
 
   @Override
@@ -106,16 +105,15 @@ record RaftViewStore(ActorSystem<?> system) implements ViewStore {
     var reader = ViewReader.of(system, BALANCE_VIEW);
     return (id, command) ->
         bank.ask(id, command)
-            .thenCompose(
-                balance -> {
-                  var persistenceId = Account.persistenceIdOf(id).id();
-                  var sequenceNr = balance.cents(); // Each deposit has one cent.
-                  return reader
-                      .awaitEvent(persistenceId, sequenceNr, WAIT)
-                      .thenCompose(done -> reader.get(persistenceId))
-                      .thenApply(row -> row.filter(cents -> cents >= balance.cents()))
-                      .thenApply(row -> row.map(found -> balance).orElseThrow());
-                });
+            .thenCompose(balance -> {
+              var persistenceId = Account.persistenceIdOf(id).id();
+              var sequenceNr = balance.cents(); // Each deposit has one cent.
+              return reader
+                  .awaitEvent(persistenceId, sequenceNr, WAIT)
+                  .thenCompose(done -> reader.get(persistenceId))
+                  .thenApply(row -> row.filter(cents -> cents >= balance.cents()))
+                  .thenApply(row -> row.map(found -> balance).orElseThrow());
+            });
   }
 
   @Override

@@ -207,12 +207,8 @@ final class Report {
   private static String row(List<Entry> row) {
     var measured = row.get(0).window().measured();
     var failures = new TreeMap<String, Long>();
-    row.forEach(
-        entry ->
-            entry
-                .window()
-                .failures()
-                .forEach((name, count) -> failures.merge(name, count, Long::sum)));
+    row.forEach(entry ->
+        entry.window().failures().forEach((name, count) -> failures.merge(name, count, Long::sum)));
     var p50 = spread(row, Window::p50Millis);
     return format(
         "| %s | %s | %s | %s | %.1f | %s | %.0f | %.2f | %.3f | %.1f | %.0f | %.0f | %d | %d | %s"

@@ -32,10 +32,9 @@ record Setup(String name, Backend backend, Path library, List<String> jvmOptions
         Stream.of(Backend.values())
             .filter(each -> each.toString().equals(parts[0]))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new TypeConversionException(
-                        parts[0] + " is none of " + Arrays.toString(Backend.values())));
+            .orElseThrow(() ->
+                new TypeConversionException(
+                    parts[0] + " is none of " + Arrays.toString(Backend.values())));
     var library = Path.of(parts.length == 1 ? INSTALLED : parts[1]).toAbsolutePath();
     if (!Files.exists(library)) {
       throw new TypeConversionException(library + " does not exist");

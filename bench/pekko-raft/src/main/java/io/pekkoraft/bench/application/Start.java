@@ -53,42 +53,37 @@ record Start(
   }
 
   void launch(List<String> jvmOptions) throws Exception {
-    inTurns(
-        trial -> {
-          var began = System.nanoTime();
-          trial.start(jvmOptions);
-          report.note(
-              "%s: first reply after %d s",
-              trial, Duration.ofNanos(System.nanoTime() - began).toSeconds());
-        });
+    inTurns(trial -> {
+      var began = System.nanoTime();
+      trial.start(jvmOptions);
+      report.note(
+          "%s: first reply after %d s",
+          trial, Duration.ofNanos(System.nanoTime() - began).toSeconds());
+    });
   }
 
   /** Loads each system until it has had that much load. */
   void warmUp(Duration load) throws Exception {
     while (trials.stream().anyMatch(trial -> trial.timeUnderLoad().compareTo(load) < 0)) {
-      inTurns(
-          trial -> {
-            if (trial.timeUnderLoad().compareTo(load) < 0) {
-              warmUpSlice(trial, Math.min(1, load.toMillis() / 10_000.0));
-            }
-          });
+      inTurns(trial -> {
+        if (trial.timeUnderLoad().compareTo(load) < 0) {
+          warmUpSlice(trial, Math.min(1, load.toMillis() / 10_000.0));
+        }
+      });
     }
   }
 
   /** Loads each system until its compilers are nearly idle in two slices in a row. */
   void warmUpFully() throws Exception {
-    inTurns(
-        trial -> {
-          var quiet = 0;
-          while (quiet < 2 && trial.timeUnderLoad().compareTo(LONGEST_WARM_UP) < 0) {
-            quiet = warmUpSlice(trial, 1).compilers() <= WARM_COMPILERS ? quiet + 1 : 0;
-          }
-          report.note(
-              "%s: %s after %d s of load",
-              trial,
-              quiet == 2 ? "fully warm" : "NOT FULLY WARM",
-              trial.timeUnderLoad().toSeconds());
-        });
+    inTurns(trial -> {
+      var quiet = 0;
+      while (quiet < 2 && trial.timeUnderLoad().compareTo(LONGEST_WARM_UP) < 0) {
+        quiet = warmUpSlice(trial, 1).compilers() <= WARM_COMPILERS ? quiet + 1 : 0;
+      }
+      report.note(
+          "%s: %s after %d s of load",
+          trial, quiet == 2 ? "fully warm" : "NOT FULLY WARM", trial.timeUnderLoad().toSeconds());
+    });
   }
 
   /** Runs the main case for most of the time, and the others briefly, so that all are compiled. */
@@ -152,22 +147,20 @@ record Start(
       }
       case OVERLOAD -> {
         audit(); // The unknown outcomes of an overload could hide an error.
-        inTurns(
-            trial -> {
-              var rate = (int) (2 * report.perSecond(trial.toString(), Case.TAGS_2048));
-              report.note("%s: %d writes are due each second of the overload", trial, rate);
-              add(warmth, trial.measure(measured, measured.load.atRate(rate)));
-            });
+        inTurns(trial -> {
+          var rate = (int) (2 * report.perSecond(trial.toString(), Case.TAGS_2048));
+          report.note("%s: %d writes are due each second of the overload", trial, rate);
+          add(warmth, trial.measure(measured, measured.load.atRate(rate)));
+        });
       }
       case MILLION -> {
-        inTurns(
-            trial -> {
-              System.out.printf("%s: creating a million accounts, which takes minutes%n", trial);
-              var load = Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION);
-              report.note(
-                  "%s: created %.0f accounts per second",
-                  trial, trial.measure(measured, load).perSecond());
-            });
+        inTurns(trial -> {
+          System.out.printf("%s: creating a million accounts, which takes minutes%n", trial);
+          var load = Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION);
+          report.note(
+              "%s: created %.0f accounts per second",
+              trial, trial.measure(measured, load).perSecond());
+        });
         rehearseAndMeasure(5, warmth, trial -> window(trial, measured));
       }
       default -> throw new IllegalArgumentException(measured + " is a plain case");
@@ -203,13 +196,11 @@ record Start(
   }
 
   void noteSizes() throws Exception {
-    inTurns(
-        trial -> {
-          report.note("%s: the live heaps are %s MiB", trial, trial.liveHeapsMib());
-          if (trial.setup().backend().isRaft()) {
-            report.note(
-                "%s: an event takes %d bytes on each node", trial, trial.storedBytesPerEvent());
-          }
-        });
+    inTurns(trial -> {
+      report.note("%s: the live heaps are %s MiB", trial, trial.liveHeapsMib());
+      if (trial.setup().backend().isRaft()) {
+        report.note("%s: an event takes %d bytes on each node", trial, trial.storedBytesPerEvent());
+      }
+    });
   }
 }

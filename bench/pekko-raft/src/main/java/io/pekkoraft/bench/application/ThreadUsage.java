@@ -54,12 +54,11 @@ record ThreadUsage(Map<String, Used> threads) {
         var name = Files.readString(task.toPath().resolve("comm"));
         var nanos =
             Long.parseLong(Files.readString(task.toPath().resolve("schedstat")).split(" ")[0]);
-        NATIVE.forEach(
-            (prefix, group) -> {
-              if (name.startsWith(prefix)) {
-                threads.put(task.getName(), new Used(group, nanos, 0));
-              }
-            });
+        NATIVE.forEach((prefix, group) -> {
+          if (name.startsWith(prefix)) {
+            threads.put(task.getName(), new Used(group, nanos, 0));
+          }
+        });
       } catch (IOException ended) {
         // Its time counts as that of no group.
       }
@@ -70,17 +69,16 @@ record ThreadUsage(Map<String, Used> threads) {
   /** The use since an earlier time, by group. It lacks the threads that have ended. */
   Map<String, Used> since(ThreadUsage earlier) {
     var groups = new TreeMap<String, Used>();
-    threads.forEach(
-        (id, now) -> {
-          var before = earlier.threads.getOrDefault(id, new Used(now.group, 0, 0));
-          var sum = groups.getOrDefault(now.group, new Used(now.group, 0, 0));
-          groups.put(
+    threads.forEach((id, now) -> {
+      var before = earlier.threads.getOrDefault(id, new Used(now.group, 0, 0));
+      var sum = groups.getOrDefault(now.group, new Used(now.group, 0, 0));
+      groups.put(
+          now.group,
+          new Used(
               now.group,
-              new Used(
-                  now.group,
-                  sum.nanos + Math.max(0, now.nanos - before.nanos),
-                  sum.allocatedBytes + Math.max(0, now.allocatedBytes - before.allocatedBytes)));
-        });
+              sum.nanos + Math.max(0, now.nanos - before.nanos),
+              sum.allocatedBytes + Math.max(0, now.allocatedBytes - before.allocatedBytes)));
+    });
     return groups;
   }
 }

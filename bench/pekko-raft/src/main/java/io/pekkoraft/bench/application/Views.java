@@ -285,13 +285,12 @@ final class Views {
   private CompletionStage<Long> nanosUntilRead(String view, Deposited deposit, long expected) {
     return store
         .read(view, ViewStore.keyOf(deposit))
-        .thenApply(
-            cents -> {
-              if (cents < expected) {
-                throw new IllegalStateException("A row lacks the committed event " + deposit);
-              }
-              return System.nanoTime() - Account.nanoTimeOf(deposit.memo());
-            });
+        .thenApply(cents -> {
+          if (cents < expected) {
+            throw new IllegalStateException("A row lacks the committed event " + deposit);
+          }
+          return System.nanoTime() - Account.nanoTimeOf(deposit.memo());
+        });
   }
 
   private Times catchUp(long count) throws InterruptedException {

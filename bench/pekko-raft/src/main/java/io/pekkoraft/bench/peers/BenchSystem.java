@@ -27,16 +27,15 @@ final class BenchSystem {
     this.system = system;
     var listener =
         system.systemActorOf(
-            Behaviors.<RaftEvent.RoleChanged>receiveMessage(
-                changed -> {
-                  var peer = changed.group() + "/" + changed.peer();
-                  if (changed.role() == RaftStatus.Role.LEADER) {
-                    localLeaders.add(peer);
-                  } else {
-                    localLeaders.remove(peer);
-                  }
-                  return Behaviors.same();
-                }),
+            Behaviors.<RaftEvent.RoleChanged>receiveMessage(changed -> {
+              var peer = changed.group() + "/" + changed.peer();
+              if (changed.role() == RaftStatus.Role.LEADER) {
+                localLeaders.add(peer);
+              } else {
+                localLeaders.remove(peer);
+              }
+              return Behaviors.same();
+            }),
             "leadership",
             Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.RoleChanged.class, listener));
@@ -79,14 +78,13 @@ final class BenchSystem {
     var config =
         options
             .electionTimeout()
-            .map(
-                timeout ->
-                    ConfigFactory.parseMap(
-                        Map.of(
-                            "pekko-raft.election-timeout.min",
-                            timeout.toMillis() + "ms",
-                            "pekko-raft.election-timeout.max",
-                            2 * timeout.toMillis() + "ms")))
+            .map(timeout ->
+                ConfigFactory.parseMap(
+                    Map.of(
+                        "pekko-raft.election-timeout.min",
+                        timeout.toMillis() + "ms",
+                        "pekko-raft.election-timeout.max",
+                        2 * timeout.toMillis() + "ms")))
             .orElse(ConfigFactory.empty());
     for (var name : System.getProperty("bench.config", "").split(",")) {
       if (!name.isEmpty()) {

@@ -38,15 +38,14 @@ public class PekkoRaftPeer implements RaftPeer {
     var began = System.nanoTime();
     groups =
         IntStream.rangeClosed(1, GROUPS)
-            .mapToObj(
-                number ->
-                    RaftGroup.spawn(
-                        system.actorSystem(),
-                        "group-" + number,
-                        self,
-                        nodes,
-                        this::stateMachine,
-                        settings))
+            .mapToObj(number ->
+                RaftGroup.spawn(
+                    system.actorSystem(),
+                    "group-" + number,
+                    self,
+                    nodes,
+                    this::stateMachine,
+                    settings))
             .map(group -> IS_TUNED ? group.withDirectCallbacks() : group)
             .toArray(RaftGroup[]::new);
     for (var group : groups) {

@@ -28,9 +28,9 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures the cost of the heartbeats of idle groups. They run on three nodes, which
- * are actor systems in one JVM. Each node has a journal, and the nodes are connected over the
- * loopback interface.
+ * Measures the cost of the heartbeats of idle groups. They run on three nodes, which are actor
+ * systems in one JVM. Each node has a journal, and the nodes are connected over the loopback
+ * interface.
  *
  * <p>Arguments: the number of groups, the duration in seconds, and {@code
  * pekko-raft.heartbeat-interval} in milliseconds.
@@ -100,14 +100,13 @@ public final class HeartbeatsBenchmark {
     MessageListeners.get(system).add(new MessageCounter());
     var listener =
         system.systemActorOf(
-            Behaviors.<RaftEvent.RoleChanged>receiveMessage(
-                changed -> {
-                  if (changed.role() == RaftStatus.Role.LEADER) {
-                    groupsWithLeader.add(changed.group());
-                    elections.increment();
-                  }
-                  return Behaviors.same();
-                }),
+            Behaviors.<RaftEvent.RoleChanged>receiveMessage(changed -> {
+              if (changed.role() == RaftStatus.Role.LEADER) {
+                groupsWithLeader.add(changed.group());
+                elections.increment();
+              }
+              return Behaviors.same();
+            }),
             "listener",
             Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.RoleChanged.class, listener));

@@ -60,10 +60,7 @@ public final class IdleGroupsBenchmark {
         ActorSystem.create(
             Behaviors.empty(),
             "idle",
-            ConfigFactory.parseMap(
-                    Map.of(
-                        "pekko-raft.data-dir",
-                        directory.toString()))
+            ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
       new IdleGroupsBenchmark().run(system, groups, duration);
@@ -111,13 +108,12 @@ public final class IdleGroupsBenchmark {
   private void trackLeaders(ActorSystem<?> system) {
     var listener =
         system.systemActorOf(
-            Behaviors.<RaftEvent.RoleChanged>receiveMessage(
-                changed -> {
-                  if (changed.role() == RaftStatus.Role.LEADER) {
-                    leaders.put(changed.group(), changed.peer());
-                  }
-                  return Behaviors.same();
-                }),
+            Behaviors.<RaftEvent.RoleChanged>receiveMessage(changed -> {
+              if (changed.role() == RaftStatus.Role.LEADER) {
+                leaders.put(changed.group(), changed.peer());
+              }
+              return Behaviors.same();
+            }),
             "listener",
             Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.RoleChanged.class, listener));

@@ -104,10 +104,9 @@ public final class QueryBenchmark {
     this.system = system;
     this.readJournal = readJournal;
     this.writers =
-        Stream.generate(
-                () ->
-                    system.actorOf(
-                        Props.create(Writer.class, Writer::new), UUID.randomUUID().toString()))
+        Stream.generate(() ->
+                system.actorOf(
+                    Props.create(Writer.class, Writer::new), UUID.randomUUID().toString()))
             .limit(WRITERS)
             .toList();
   }
@@ -255,9 +254,8 @@ public final class QueryBenchmark {
   private double[] delays(String tag, int count, Duration interval) {
     var delays =
         live(tag, Offset.noOffset())
-            .map(
-                envelope ->
-                    System.nanoTime() - ByteBuffer.wrap((byte[]) envelope.event()).getLong())
+            .map(envelope ->
+                System.nanoTime() - ByteBuffer.wrap((byte[]) envelope.event()).getLong())
             .take(count)
             .completionTimeout(TIMEOUT)
             .runWith(Sink.seq(), system);

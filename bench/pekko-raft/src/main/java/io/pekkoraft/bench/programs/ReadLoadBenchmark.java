@@ -205,12 +205,11 @@ public final class ReadLoadBenchmark {
             .getReadJournalFor(EventsByTagQuery.class, "pekko-raft.persistence.query");
     var queries =
         IntStream.range(0, QUERIES)
-            .mapToObj(
-                tag ->
-                    journal
-                        .eventsByTag("idle" + tag, Offset.noOffset())
-                        .run(system)
-                        .toCompletableFuture())
+            .mapToObj(tag ->
+                journal
+                    .eventsByTag("idle" + tag, Offset.noOffset())
+                    .run(system)
+                    .toCompletableFuture())
             .toList();
     System.out.printf("while the queries start: %.1f %% of a core%n", percentOfCore());
     for (var round = 0; round < ROUNDS; round++) {

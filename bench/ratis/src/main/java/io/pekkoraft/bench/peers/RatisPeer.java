@@ -54,12 +54,11 @@ public final class RatisPeer implements RaftPeer {
   public void start(PeerOptions options) throws IOException {
     var peers =
         options.numbers().stream()
-            .map(
-                peer ->
-                    org.apache.ratis.protocol.RaftPeer.newBuilder()
-                        .setId(id(peer))
-                        .setAddress("127.0.0.1:" + options.port(peer))
-                        .build())
+            .map(peer ->
+                org.apache.ratis.protocol.RaftPeer.newBuilder()
+                    .setId(id(peer))
+                    .setAddress("127.0.0.1:" + options.port(peer))
+                    .build())
             .toList();
     group = RaftGroup.valueOf(RaftGroupId.valueOf(new UUID(0, 1)), peers);
     self = id(options.number());
@@ -70,11 +69,10 @@ public final class RatisPeer implements RaftPeer {
     RaftServerConfigKeys.Read.setOption(properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     options
         .electionTimeout()
-        .ifPresent(
-            timeout -> {
-              RaftServerConfigKeys.Rpc.setTimeoutMin(properties, duration(timeout));
-              RaftServerConfigKeys.Rpc.setTimeoutMax(properties, duration(timeout.multipliedBy(2)));
-            });
+        .ifPresent(timeout -> {
+          RaftServerConfigKeys.Rpc.setTimeoutMin(properties, duration(timeout));
+          RaftServerConfigKeys.Rpc.setTimeoutMax(properties, duration(timeout.multipliedBy(2)));
+        });
     server =
         RaftServer.newBuilder()
             .setServerId(self)

@@ -236,11 +236,8 @@ public final class DowningNode {
   private boolean isNew(PlacementTable next) {
     return next.version() > 0
         && table
-            .map(
-                known ->
-                    known.id().equals(next.id())
-                        ? next.version() > known.version()
-                        : !lease.isHeld())
+            .map(known ->
+                known.id().equals(next.id()) ? next.version() > known.version() : !lease.isHeld())
             .orElse(true);
   }
 
@@ -479,10 +476,8 @@ public final class DowningNode {
     return evictions.size() == Eviction.MAX_KEPT
         && members.stream()
             .map(MemberState::node)
-            .anyMatch(
-                node ->
-                    node.equals(evictions.get(0).node())
-                        && detectorOverrides.getOrDefault(node, true));
+            .anyMatch(node ->
+                node.equals(evictions.get(0).node()) && detectorOverrides.getOrDefault(node, true));
   }
 
   private Optional<Reason> failureOf(MemberState member, long now) {

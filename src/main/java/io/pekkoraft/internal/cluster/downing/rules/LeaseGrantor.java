@@ -172,35 +172,30 @@ final class LeaseGrantor {
   void tick(long now) {
     grantees
         .values()
-        .removeIf(
-            grantee ->
-                now - Math.max(grantee.expiresAt, grantee.suspectedUntil) > FORGET_AFTER_NANOS);
+        .removeIf(grantee ->
+            now - Math.max(grantee.expiresAt, grantee.suspectedUntil) > FORGET_AFTER_NANOS);
     var overdue = new ArrayList<Long>();
     var ended = new ArrayList<Long>();
     var uninformed = new ArrayList<Long>();
     var expired = new ArrayList<Long>();
-    grantees.forEach(
-        (uid, grantee) -> {
-          var hasDeadline = grantee.isHolder || now < grantee.suspectedUntil;
-          if (hasDeadline && now >= grantee.dueAt && now >= noneOverdueUntil) {
-            overdue.add(uid);
-          }
-          if (hasDeadline
-              && evicted.contains(uid)
-              && now >= grantee.expiresAt
-              && now >= unknownGrantsExpireAt) {
-            expired.add(uid);
-          }
-          if (settings.trustRefusedConnections() && hasEnded(grantee)) {
-            ended.add(uid);
-          }
-          if (grantee
-              .last
-              .filter(last -> last.evictionCount() < table.evictionCount())
-              .isPresent()) {
-            uninformed.add(uid);
-          }
-        });
+    grantees.forEach((uid, grantee) -> {
+      var hasDeadline = grantee.isHolder || now < grantee.suspectedUntil;
+      if (hasDeadline && now >= grantee.dueAt && now >= noneOverdueUntil) {
+        overdue.add(uid);
+      }
+      if (hasDeadline
+          && evicted.contains(uid)
+          && now >= grantee.expiresAt
+          && now >= unknownGrantsExpireAt) {
+        expired.add(uid);
+      }
+      if (settings.trustRefusedConnections() && hasEnded(grantee)) {
+        ended.add(uid);
+      }
+      if (grantee.last.filter(last -> last.evictionCount() < table.evictionCount()).isPresent()) {
+        uninformed.add(uid);
+      }
+    });
     findings = new Findings(overdue, ended, expired, uninformed, cutLinks(now));
   }
 
@@ -231,17 +226,15 @@ final class LeaseGrantor {
     var leases = new LinkedHashMap<Link, Long>();
     for (var uid : grantees.keySet()) {
       recentRenewal(uid, now)
-          .ifPresent(
-              observer -> {
-                for (var silent : observer.silent()) {
-                  recentRenewal(silent, now)
-                      .ifPresent(
-                          subject ->
-                              leases.put(
-                                  Link.between(uid, silent),
-                                  Math.max(observer.leaseNanos(), subject.leaseNanos())));
-                }
-              });
+          .ifPresent(observer -> {
+            for (var silent : observer.silent()) {
+              recentRenewal(silent, now)
+                  .ifPresent(subject ->
+                      leases.put(
+                          Link.between(uid, silent),
+                          Math.max(observer.leaseNanos(), subject.leaseNanos())));
+            }
+          });
     }
     var hasLasted =
         cuts.update(leases.keySet(), now).entrySet().stream()

@@ -209,11 +209,8 @@ final class MemberLease {
    * evictions} evictions.
    */
   boolean areInformed(List<Long> members, long evictions) {
-    return reached(
-            grant ->
-                Collections.disjoint(grant.findings().uninformed(), members)
-                    ? grant.evictionCount()
-                    : 0)
+    return reached(grant ->
+        Collections.disjoint(grant.findings().uninformed(), members) ? grant.evictionCount() : 0)
         >= evictions;
   }
 

@@ -58,14 +58,13 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
         // in different data centers.
         .filter(member -> member.dataCenter().equals(cluster().selfDataCenter()))
         .sorted(Member.ageOrdering())
-        .map(
-            member ->
-                new ClusterMember(
-                    member.address(),
-                    member.uniqueAddress().longUid(),
-                    member.status().equals(MemberStatus.up()),
-                    !state.getUnreachable().contains(member),
-                    role.isEmpty() || member.hasRole(role)))
+        .map(member ->
+            new ClusterMember(
+                member.address(),
+                member.uniqueAddress().longUid(),
+                member.status().equals(MemberStatus.up()),
+                !state.getUnreachable().contains(member),
+                role.isEmpty() || member.hasRole(role)))
         .toList();
   }
 

@@ -75,13 +75,12 @@ record FoundingRules(ClusterRules rules) {
    */
   List<NodeIncarnation> notRestarted(List<NodeIncarnation> members) {
     return members.stream()
-        .filter(
-            member ->
-                rules
-                    .directory()
-                    .nodeAt(member.parsedAddress())
-                    .filter(node -> !node.incarnation().equals(member))
-                    .isEmpty())
+        .filter(member ->
+            rules
+                .directory()
+                .nodeAt(member.parsedAddress())
+                .filter(node -> !node.incarnation().equals(member))
+                .isEmpty())
         .toList();
   }
 

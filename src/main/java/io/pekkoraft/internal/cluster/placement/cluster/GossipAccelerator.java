@@ -94,9 +94,8 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
     return state.unreachable().isEmpty()
         && state
             .members()
-            .forall(
-                member ->
-                    member.status().equals(MemberStatus.up())
-                        && state.seenBy().contains(member.address()));
+            .forall(member ->
+                member.status().equals(MemberStatus.up())
+                    && state.seenBy().contains(member.address()));
   }
 }

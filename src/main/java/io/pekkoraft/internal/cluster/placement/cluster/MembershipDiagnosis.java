@@ -59,12 +59,11 @@ public record MembershipDiagnosis(
     }
     return Optional.of(rules().strays().stream().map(NodeReport::address).toList())
         .filter(strays -> !strays.isEmpty())
-        .map(
-            strays ->
-                "The nodes "
-                    + strays
-                    + " are in a second Pekko Cluster. Replicas are not affected, but singletons"
-                    + " and shards may run twice. Restart these nodes.");
+        .map(strays ->
+            "The nodes "
+                + strays
+                + " are in a second Pekko Cluster. Replicas are not affected, but singletons"
+                + " and shards may run twice. Restart these nodes.");
   }
 
   private String joinAdvice() {

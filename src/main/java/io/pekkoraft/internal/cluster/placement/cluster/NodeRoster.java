@@ -74,13 +74,12 @@ public final class NodeRoster {
     var storing = table.dataDirs().values().stream().map(DataDir::node).toList();
     var next = new TreeMap<String, Entry>();
     sightings(directory, table)
-        .forEach(
-            (name, node) -> {
-              var info = describe(node, membership(node, rules, main, second), table, now);
-              if (storing.contains(name) || isOfInterest(info, now)) {
-                next.put(name, new Entry(node.address(), node.uid(), info));
-              }
-            });
+        .forEach((name, node) -> {
+          var info = describe(node, membership(node, rules, main, second), table, now);
+          if (storing.contains(name) || isOfInterest(info, now)) {
+            next.put(name, new Entry(node.address(), node.uid(), info));
+          }
+        });
     entries = Collections.unmodifiableMap(next);
     return entries;
   }
@@ -105,34 +104,31 @@ public final class NodeRoster {
           node.label().name(),
           new Sighting(node.address(), Optional.of(node.membership().self()), node.label(), true));
     }
-    entries.forEach(
-        (name, last) -> {
-          if (last.uid().isPresent() && !hasAddress(nodes, last.address())) {
-            nodes.putIfAbsent(
-                name,
-                new Sighting(
-                    last.address(),
-                    last.uid(),
-                    new Label(name, last.info().version(), last.info().appVersion()),
-                    false));
-          }
-        });
+    entries.forEach((name, last) -> {
+      if (last.uid().isPresent() && !hasAddress(nodes, last.address())) {
+        nodes.putIfAbsent(
+            name,
+            new Sighting(
+                last.address(),
+                last.uid(),
+                new Label(name, last.info().version(), last.info().appVersion()),
+                false));
+      }
+    });
     var members = cluster.members();
     for (var dataDir : table.dataDirs().values()) {
       dataDir
           .lastAddress()
-          .ifPresent(
-              address -> {
-                var uid =
-                    members.stream()
-                        .filter(
-                            member ->
-                                member.address().equals(address) && !hasAddress(nodes, address))
-                        .map(ClusterMember::uid)
-                        .findAny();
-                nodes.putIfAbsent(
-                    dataDir.node(), new Sighting(address, uid, label(dataDir.node()), false));
-              });
+          .ifPresent(address -> {
+            var uid =
+                members.stream()
+                    .filter(
+                        member -> member.address().equals(address) && !hasAddress(nodes, address))
+                    .map(ClusterMember::uid)
+                    .findAny();
+            nodes.putIfAbsent(
+                dataDir.node(), new Sighting(address, uid, label(dataDir.node()), false));
+          });
     }
     // Add members without a data directory from the Pekko Cluster membership. If this node has no
     // data directory either, it does not necessarily receive their reports.
@@ -200,10 +196,9 @@ public final class NodeRoster {
             .filter(it -> it.node().address().equals(node.address().toString()))
             .filter(it -> isShown(it, node))
             .reduce((older, newer) -> newer)
-            .map(
-                it ->
-                    new NodeInfo.Eviction(
-                        Instant.ofEpochMilli(it.timeMillis()), it.reason().description()));
+            .map(it ->
+                new NodeInfo.Eviction(
+                    Instant.ofEpochMilli(it.timeMillis()), it.reason().description()));
     return new NodeInfo(
         hostAndPort(node.address()),
         membership,

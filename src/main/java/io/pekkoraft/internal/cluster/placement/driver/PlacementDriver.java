@@ -213,13 +213,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private Behavior<Message> onTick() {
     throttledLog.warnIfLasting(
         Topic.TABLE,
-        tableFailure.map(
-            reason ->
-                "The placement driver can't read or update the placement table in group "
-                    + PlacementTable.GROUP
-                    + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
-                    + " are down, start them. Cause: "
-                    + reason));
+        tableFailure.map(reason ->
+            "The placement driver can't read or update the placement table in group "
+                + PlacementTable.GROUP
+                + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
+                + " are down, start them. Cause: "
+                + reason));
 
     table.ifPresent(known -> known.moves().forEach(this::continueMove));
     hasPlannedThisTick = false;
@@ -227,11 +226,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       awaitTable(
           placement
               .read()
-              .thenCompose(
-                  stored ->
-                      stored
-                          .map(CompletableFuture::completedStage)
-                          .orElseGet(this::storeFirstTable)));
+              .thenCompose(stored ->
+                  stored.map(CompletableFuture::completedStage).orElseGet(this::storeFirstTable)));
     }
     return this;
   }
@@ -309,14 +305,13 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     var changes =
         next.dataDirs().entrySet().stream()
             .filter(dataDir -> !dataDir.getValue().equals(before.get(dataDir.getKey())))
-            .map(
-                dataDir ->
-                    "data directory "
-                        + dataDir.getKey()
-                        + " on node "
-                        + dataDir.getValue().node()
-                        + " is "
-                        + dataDir.getValue().state())
+            .map(dataDir ->
+                "data directory "
+                    + dataDir.getKey()
+                    + " on node "
+                    + dataDir.getValue().node()
+                    + " is "
+                    + dataDir.getValue().state())
             .toList();
     if (!changes.isEmpty()) {
       getContext().getLog().info("In the placement table, {}.", String.join(", ", changes));
@@ -462,11 +457,10 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
                       transfer.group(),
                       Set.of(successor),
                       SUCCESSOR_TIMEOUT)
-                  .thenCompose(
-                      answers ->
-                          answers.stream().anyMatch(LeaderPlanner::canTakeOver)
-                              ? admin.transferLeadership(successor).thenApply(leader -> true)
-                              : CompletableFuture.completedStage(false)),
+                  .thenCompose(answers ->
+                      answers.stream().anyMatch(LeaderPlanner::canTakeOver)
+                          ? admin.transferLeadership(successor).thenApply(leader -> true)
+                          : CompletableFuture.completedStage(false)),
               (hasTransferred, failure) ->
                   new TransferEnded(transfer, Boolean.TRUE.equals(hasTransferred)));
     }

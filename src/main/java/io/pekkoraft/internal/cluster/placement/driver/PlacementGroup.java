@@ -75,21 +75,19 @@ public final class PlacementGroup {
   private CompletionStage<PlacementTable> change(
       UnaryOperator<PlacementTable> change, int attemptsLeft) {
     return read()
-        .thenCompose(
-            storedTable -> {
-              var table = storedTable.orElseThrow(PlacementGroup::noTable);
-              var changedTable = change.apply(table);
-              if (changedTable.equals(table)) {
-                return CompletableFuture.completedStage(table);
-              }
-              var next = changedTable.withVersion(table.version() + 1);
-              return store(next)
-                  .thenCompose(
-                      tableAfterStore ->
-                          tableAfterStore.equals(next)
-                              ? CompletableFuture.completedStage(tableAfterStore)
-                              : retry(change, attemptsLeft - 1));
-            });
+        .thenCompose(storedTable -> {
+          var table = storedTable.orElseThrow(PlacementGroup::noTable);
+          var changedTable = change.apply(table);
+          if (changedTable.equals(table)) {
+            return CompletableFuture.completedStage(table);
+          }
+          var next = changedTable.withVersion(table.version() + 1);
+          return store(next)
+              .thenCompose(tableAfterStore ->
+                  tableAfterStore.equals(next)
+                      ? CompletableFuture.completedStage(tableAfterStore)
+                      : retry(change, attemptsLeft - 1));
+        });
   }
 
   private CompletionStage<PlacementTable> retry(

@@ -55,9 +55,8 @@ public final class PlacementStateMachine extends StateMachine<PlacementStateMach
               var current = state.table();
               var isNext =
                   current
-                      .map(
-                          table ->
-                              table.id().equals(next.id()) && table.version() + 1 == next.version())
+                      .map(table ->
+                          table.id().equals(next.id()) && table.version() + 1 == next.version())
                       .orElse(next.version() == 1);
               return isNext
                   ? Effect().persist(new State(Optional.of(next))).thenReply(next)

@@ -91,10 +91,9 @@ record ReplicaMove(
       RaftAdmin admin, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return admin
         .status()
-        .thenCompose(
-            statuses ->
-                confirmed(next(statuses), storedMoves)
-                    .thenCompose(step -> take(step, admin, statuses)));
+        .thenCompose(statuses ->
+            confirmed(next(statuses), storedMoves)
+                .thenCompose(step -> take(step, admin, statuses)));
   }
 
   /**
@@ -133,11 +132,8 @@ record ReplicaMove(
   Step next(Map<PeerId, RaftStatus> statuses) {
     return GroupClients.committedConfiguration(statuses.values())
         .filter(committed -> isCurrent(committed, statuses))
-        .map(
-            committed ->
-                move.hasTarget()
-                    ? addTarget(committed, statuses)
-                    : removeSource(committed, statuses))
+        .map(committed ->
+            move.hasTarget() ? addTarget(committed, statuses) : removeSource(committed, statuses))
         .orElse(WAIT);
   }
 
@@ -195,13 +191,12 @@ record ReplicaMove(
     var sound =
         remaining.stream()
             .map(statuses::get)
-            .filter(
-                peer ->
-                    peer != null
-                        && peer.isVoter()
-                        && peer.hasCaughtUp()
-                        && !peer.diskFull()
-                        && peer.dataLoss().isEmpty())
+            .filter(peer ->
+                peer != null
+                    && peer.isVoter()
+                    && peer.hasCaughtUp()
+                    && !peer.diskFull()
+                    && peer.dataLoss().isEmpty())
             .count();
     return 2 * sound > remaining.size() ? changeVoters(committed, statuses) : WAIT;
   }
@@ -238,12 +233,11 @@ record ReplicaMove(
         .map(dataDir -> statuses.get(PlacementTable.peerOn(dataDir)))
         .filter(status -> status != null && status.isVoter() && status.hasCaughtUp())
         .findFirst()
-        .map(
-            status ->
-                admin
-                    .transferLeadership(status.id())
-                    .thenApply(successor -> StepResult.CONTINUE)
-                    .exceptionallyCompose(failure -> transferIfSourceStillLeads(admin)))
+        .map(status ->
+            admin
+                .transferLeadership(status.id())
+                .thenApply(successor -> StepResult.CONTINUE)
+                .exceptionallyCompose(failure -> transferIfSourceStillLeads(admin)))
         .orElseGet(() -> transferToAnyVoter(admin));
   }
 
@@ -255,11 +249,10 @@ record ReplicaMove(
   private CompletionStage<StepResult> transferIfSourceStillLeads(RaftAdmin admin) {
     return admin
         .status(sourcePeer())
-        .thenCompose(
-            source ->
-                source.filter(RaftStatus::isLeader).isPresent()
-                    ? transferToAnyVoter(admin)
-                    : resultOf(StepResult.WAIT));
+        .thenCompose(source ->
+            source.filter(RaftStatus::isLeader).isPresent()
+                ? transferToAnyVoter(admin)
+                : resultOf(StepResult.WAIT));
   }
 
   private CompletionStage<StepResult> transferToAnyVoter(RaftAdmin admin) {

@@ -69,10 +69,9 @@ public final class ClusterObserver {
         new TreeMap<>(
             awayTimes.update(
                 absent.stream()
-                    .filter(
-                        number ->
-                            hasMajority
-                                && !directory.isReachedByOthers(table.dataDirs().get(number).id()))
+                    .filter(number ->
+                        hasMajority
+                            && !directory.isReachedByOthers(table.dataDirs().get(number).id()))
                     .toList(),
                 nowNanos));
     absent.forEach(number -> away.putIfAbsent(number, Duration.ZERO));
@@ -97,15 +96,14 @@ public final class ClusterObserver {
     var restarted = new TreeSet<Integer>();
     table
         .dataDirs()
-        .forEach(
-            (number, dataDir) -> {
-              var node = present.get(dataDir.id());
-              if (node != null && !table.isDrained(number)) {
-                uids.put(number, node.uid());
-              } else if (node != null && uids.getOrDefault(number, node.uid()) != node.uid()) {
-                restarted.add(number);
-              }
-            });
+        .forEach((number, dataDir) -> {
+          var node = present.get(dataDir.id());
+          if (node != null && !table.isDrained(number)) {
+            uids.put(number, node.uid());
+          } else if (node != null && uids.getOrDefault(number, node.uid()) != node.uid()) {
+            restarted.add(number);
+          }
+        });
     return restarted;
   }
 }

@@ -73,10 +73,9 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   public boolean isFoundingBlocked(PlacementTable table) {
     return table.dataDirsOf(PlacementTable.GROUP).stream()
         .map(founder -> table.dataDirs().get(founder).id())
-        .anyMatch(
-            id ->
-                others.stream()
-                    .anyMatch(node -> node.hasDataDir(id) && node.table().outranks(self.table())));
+        .anyMatch(id ->
+            others.stream()
+                .anyMatch(node -> node.hasDataDir(id) && node.table().outranks(self.table())));
   }
 
   /**
@@ -105,12 +104,11 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   public SortedMap<String, Integer> leaders(PlacementTable table) {
     var leaders = new TreeMap<String, Integer>();
     present()
-        .forEach(
-            (id, node) ->
-                table
-                    .dataDirNumberOf(id)
-                    .ifPresent(
-                        dataDir -> node.ledGroups().forEach(group -> leaders.put(group, dataDir))));
+        .forEach((id, node) ->
+            table
+                .dataDirNumberOf(id)
+                .ifPresent(
+                    dataDir -> node.ledGroups().forEach(group -> leaders.put(group, dataDir))));
     leaders.remove(PlacementTable.GROUP);
     leaders.keySet().retainAll(table.groups().keySet());
     return leaders;
@@ -123,15 +121,13 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   MachineHosts machineHosts(PlacementTable table) {
     var reports = new TreeMap<Integer, MachineHosts.Report>();
     present()
-        .forEach(
-            (id, node) ->
-                table
-                    .dataDirNumberOf(id)
-                    .ifPresent(
-                        dataDir ->
-                            reports.put(
-                                dataDir,
-                                new MachineHosts.Report(node.table().version(), node.machines()))));
+        .forEach((id, node) ->
+            table
+                .dataDirNumberOf(id)
+                .ifPresent(dataDir ->
+                    reports.put(
+                        dataDir,
+                        new MachineHosts.Report(node.table().version(), node.machines()))));
     return new MachineHosts(reports);
   }
 }

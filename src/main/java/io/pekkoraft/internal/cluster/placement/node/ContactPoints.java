@@ -46,9 +46,8 @@ final class ContactPoints {
     var present = directory.present();
     table.stream()
         .flatMap(current -> current.dataDirs().values().stream())
-        .filter(
-            dataDir ->
-                !present.containsKey(dataDir.id()) || directory.self().hasDataDir(dataDir.id()))
+        .filter(dataDir ->
+            !present.containsKey(dataDir.id()) || directory.self().hasDataDir(dataDir.id()))
         .forEach(dataDir -> dataDir.lastAddress().ifPresent(contacts::add));
     members.stream()
         .filter(ClusterMember::mayHaveDataDir)

@@ -70,12 +70,11 @@ public final class KnownPlacement implements PeerLocator {
       List<NodeReport> known,
       Set<Address> contacts) {
     var byPeer = new HashMap<PeerId, NodeReport>();
-    owners.forEach(
-        (id, owner) ->
-            table
-                .filter(current -> !current.isAbandoned(id))
-                .flatMap(current -> current.dataDirNumberOf(id))
-                .ifPresent(number -> byPeer.put(PlacementTable.peerOn(number), owner)));
+    owners.forEach((id, owner) ->
+        table
+            .filter(current -> !current.isAbandoned(id))
+            .flatMap(current -> current.dataDirNumberOf(id))
+            .ifPresent(number -> byPeer.put(PlacementTable.peerOn(number), owner)));
     state =
         new State(
             table,
@@ -256,26 +255,23 @@ public final class KnownPlacement implements PeerLocator {
   public SortedSet<PeerId> peers(String group) {
     var peers = new TreeSet<PeerId>();
     table()
-        .ifPresent(
-            current ->
-                current.dataDirsOf(group).stream()
-                    .filter(dataDir -> !current.isPlaceholder(group, dataDir))
-                    .forEach(dataDir -> peers.add(PlacementTable.peerOn(dataDir))));
+        .ifPresent(current ->
+            current.dataDirsOf(group).stream()
+                .filter(dataDir -> !current.isPlaceholder(group, dataDir))
+                .forEach(dataDir -> peers.add(PlacementTable.peerOn(dataDir))));
     return peers;
   }
 
   @Override
   public boolean isMoving(String group, PeerId peer) {
     return table()
-        .filter(
-            current ->
-                !peers(group).contains(peer)
-                    || current.moves().stream()
-                        .filter(move -> move.group().equals(group))
-                        .anyMatch(
-                            move ->
-                                PlacementTable.peerOn(move.from()).equals(peer)
-                                    || PlacementTable.peerOn(move.to()).equals(peer)))
+        .filter(current ->
+            !peers(group).contains(peer)
+                || current.moves().stream()
+                    .filter(move -> move.group().equals(group))
+                    .anyMatch(move ->
+                        PlacementTable.peerOn(move.from()).equals(peer)
+                            || PlacementTable.peerOn(move.to()).equals(peer)))
         .isPresent();
   }
 

@@ -63,12 +63,11 @@ public final class LocalReplicas {
   }
 
   private static Behavior<Stop> host(Behavior<Void> peer, CompletableFuture<Done> stopped) {
-    return Behaviors.setup(
-        context -> {
-          context.spawn(peer, "peer", RaftDispatchers.PEERS);
-          return Behaviors.receiveMessage(
-              stop -> Behaviors.stopped(() -> stopped.complete(Done.done())));
-        });
+    return Behaviors.setup(context -> {
+      context.spawn(peer, "peer", RaftDispatchers.PEERS);
+      return Behaviors.receiveMessage(
+          stop -> Behaviors.stopped(() -> stopped.complete(Done.done())));
+    });
   }
 
   /**
@@ -109,11 +108,10 @@ public final class LocalReplicas {
    * {@code dataDir} is empty, all replicas are stopped.
    */
   synchronized void stopAllExcept(Optional<Integer> dataDir) {
-    running.forEach(
-        (group, replica) -> {
-          if (!dataDir.equals(Optional.of(replica.dataDir()))) {
-            stop(replica.dataDir(), group);
-          }
-        });
+    running.forEach((group, replica) -> {
+      if (!dataDir.equals(Optional.of(replica.dataDir()))) {
+        stop(replica.dataDir(), group);
+      }
+    });
   }
 }

@@ -200,11 +200,10 @@ public final class OwnDataDir {
         knownPlacement
             .machines()
             .find(group)
-            .orElseGet(
-                () ->
-                    new InitializedMachines.Machine(
-                        group.equals(PlacementTable.GROUP) ? PlacementStateMachine::new : machine,
-                        groups.settingsOf(group)));
+            .orElseGet(() ->
+                new InitializedMachines.Machine(
+                    group.equals(PlacementTable.GROUP) ? PlacementStateMachine::new : machine,
+                    groups.settingsOf(group)));
     return PeerFactory.createHost(
         group, PlacementTable.peerOn(dataDir), founders, own.factory(), own.settings());
   }
@@ -233,13 +232,12 @@ public final class OwnDataDir {
       if (deletions.size() < MAX_CONCURRENT_DELETIONS && !deletions.containsKey(peer)) {
         var deletion = isGroupGone ? deleteWithGroup(peer) : delete(peer);
         deletions.put(peer, deletion);
-        deletion.whenComplete(
-            (isDeleted, failure) ->
-                onEnded.accept(
-                    new DeletionResult(
-                        peer,
-                        failure == null && isDeleted,
-                        Optional.ofNullable(failure).map(ExceptionCauses::unwrapped))));
+        deletion.whenComplete((isDeleted, failure) ->
+            onEnded.accept(
+                new DeletionResult(
+                    peer,
+                    failure == null && isDeleted,
+                    Optional.ofNullable(failure).map(ExceptionCauses::unwrapped))));
       }
     }
   }
@@ -275,16 +273,15 @@ public final class OwnDataDir {
     deletionFailures.keySet().retainAll(saved.removedPeers());
     return deletionFailures.entrySet().stream()
         .findFirst()
-        .map(
-            failed ->
-                "Peer "
-                    + failed.getKey().group()
-                    + "/"
-                    + PlacementTable.peerOn(failed.getKey().dataDir())
-                    + " is no longer needed on this node, but its data can't be deleted yet. The"
-                    + " deletion is retried. If this warning repeats, check this node's disk, and"
-                    + " that all groups have a leader. Cause: "
-                    + failed.getValue());
+        .map(failed ->
+            "Peer "
+                + failed.getKey().group()
+                + "/"
+                + PlacementTable.peerOn(failed.getKey().dataDir())
+                + " is no longer needed on this node, but its data can't be deleted yet. The"
+                + " deletion is retried. If this warning repeats, check this node's disk, and"
+                + " that all groups have a leader. Cause: "
+                + failed.getValue());
   }
 
   private CompletionStage<Boolean> delete(RemovedPeer removedPeer) {
@@ -295,20 +292,18 @@ public final class OwnDataDir {
         () ->
             groups
                 .committedConfiguration(group)
-                .thenApply(
-                    versioned ->
-                        versioned.filter(known -> !known.configuration().contains(peer)).isPresent()
-                            && !knownPlacement.peers(group).contains(peer));
+                .thenApply(versioned ->
+                    versioned.filter(known -> !known.configuration().contains(peer)).isPresent()
+                        && !knownPlacement.peers(group).contains(peer));
     // Stop the peer once either the peer or its group reports the removal. Then ask the group again
     // before deleting the data, because the group could have added the peer back at any time until
     // the peer stopped.
     return knowsOfRemoval(group, peer)
         .thenCompose(knows -> knows ? CompletableFuture.completedStage(true) : isRemoved.get())
-        .thenCompose(
-            removed ->
-                removed
-                    ? replicas.stop(dataDir, group).thenCompose(done -> isRemoved.get())
-                    : notDeleted())
+        .thenCompose(removed ->
+            removed
+                ? replicas.stop(dataDir, group).thenCompose(done -> isRemoved.get())
+                : notDeleted())
         .thenCompose(removed -> removed ? erase(group, peer) : notDeleted());
   }
 
@@ -338,12 +333,11 @@ public final class OwnDataDir {
         .of(group)
         .admin()
         .status(peer)
-        .thenApply(
-            status ->
-                status
-                    .filter(own -> own.role() == RaftStatus.Role.FOLLOWER)
-                    .filter(own -> !own.configuration().configuration().contains(peer))
-                    .isPresent());
+        .thenApply(status ->
+            status
+                .filter(own -> own.role() == RaftStatus.Role.FOLLOWER)
+                .filter(own -> !own.configuration().configuration().contains(peer))
+                .isPresent());
   }
 
   private static CompletionStage<Boolean> notDeleted() {

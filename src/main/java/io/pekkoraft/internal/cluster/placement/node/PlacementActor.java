@@ -336,11 +336,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       // entities cannot recover here.
       setup.cluster().shutDown();
     }
-    table.ifPresent(
-        current ->
-            known.setRoster(
-                roster.update(
-                    nodes, current, ClusterClock.get(getContext().getSystem()).read().instant())));
+    table.ifPresent(current ->
+        known.setRoster(
+            roster.update(
+                nodes, current, ClusterClock.get(getContext().getSystem()).read().instant())));
     if (isDataDirOpen) {
       var self = getContext().getSelf();
       var dataDir = setup.ownDataDir().orElseThrow();
@@ -442,15 +441,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         setup
             .ownDataDir()
             .filter(own -> !isRefused())
-            .map(
-                own ->
-                    new DataDir(
-                        own.id(),
-                        settings.nodeName(),
-                        settings.zone(),
-                        settings.capacity(),
-                        node.address().toString(),
-                        DataDirState.UP));
+            .map(own ->
+                new DataDir(
+                    own.id(),
+                    settings.nodeName(),
+                    settings.zone(),
+                    settings.capacity(),
+                    node.address().toString(),
+                    DataDirState.UP));
     var membership =
         new ClusterMembership(
             setup.cluster().selfUid(),
@@ -640,15 +638,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     checked.stored().stream()
         .filter(stored -> stored.id().equals(current.id()) && stored.version() <= current.version())
         .flatMap(stored -> checked.machines().stream().filter(stored::isMachineGroup))
-        .forEach(
-            name -> {
-              known.machines().recordExisting(name);
-              if (!current.isMachineGroup(name)) {
-                // The group was deleted after the read, and the newer table arrived before the
-                // response.
-                known.machines().onGroupDeleted(name);
-              }
-            });
+        .forEach(name -> {
+          known.machines().recordExisting(name);
+          if (!current.isMachineGroup(name)) {
+            // The group was deleted after the read, and the newer table arrived before the
+            // response.
+            known.machines().onGroupDeleted(name);
+          }
+        });
     return Behaviors.same();
   }
 

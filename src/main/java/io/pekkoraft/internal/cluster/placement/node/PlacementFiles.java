@@ -95,15 +95,14 @@ public final class PlacementFiles implements PlacementStorage {
   public Optional<Saved> saved() {
     var file = directory.resolve(PLACEMENT_FILE);
     return read(file)
-        .map(
-            text -> {
-              try {
+        .map(text -> {
+          try {
 
-                return JSON.readValue(text, Saved.class);
-              } catch (JsonProcessingException e) {
-                throw damaged(file, e.getOriginalMessage());
-              }
-            });
+            return JSON.readValue(text, Saved.class);
+          } catch (JsonProcessingException e) {
+            throw damaged(file, e.getOriginalMessage());
+          }
+        });
   }
 
   /**

@@ -83,29 +83,27 @@ final class RecoveredGroupCheck {
     table
         .recoveries()
         .generations()
-        .forEach(
-            (group, generation) -> {
-              var last = attempts.get(group);
-              if (last != null
-                  && last.groupId() == generation.groupId()
-                  && last.result().getNow(false)) {
-                return;
-              }
-              outdated.add(group);
-              var stopped = replicas.stop(dataDir, group);
-              if (startable.contains(group)
-                  && (last == null
-                      || last.result().isDone()
-                          && nowNanos - last.startedAtNanos() > RETRY_AFTER.toNanos())) {
-                var result =
-                    stopped
-                        .thenCompose(done -> update(table, group, dataDir, generation))
-                        .exceptionally(failure -> failed(group, failure));
-                attempts.put(
-                    group,
-                    new Attempt(generation.groupId(), nowNanos, result.toCompletableFuture()));
-              }
-            });
+        .forEach((group, generation) -> {
+          var last = attempts.get(group);
+          if (last != null
+              && last.groupId() == generation.groupId()
+              && last.result().getNow(false)) {
+            return;
+          }
+          outdated.add(group);
+          var stopped = replicas.stop(dataDir, group);
+          if (startable.contains(group)
+              && (last == null
+                  || last.result().isDone()
+                      && nowNanos - last.startedAtNanos() > RETRY_AFTER.toNanos())) {
+            var result =
+                stopped
+                    .thenCompose(done -> update(table, group, dataDir, generation))
+                    .exceptionally(failure -> failed(group, failure));
+            attempts.put(
+                group, new Attempt(generation.groupId(), nowNanos, result.toCompletableFuture()));
+          }
+        });
     return outdated;
   }
 
@@ -129,15 +127,14 @@ final class RecoveredGroupCheck {
                 isFounder && !belongsTo(journal, id)
                     ? List.of(rebuild.prepare(journal, table, machine))
                     : List.of())
-        .thenCompose(
-            journal ->
-                isFounder || belongsTo(journal, id)
-                    ? CompletableFuture.completedStage(true)
-                    : eraseIfExpendable(
-                        group,
-                        peer,
-                        id,
-                        isMoveTarget && mayEraseWithoutLeader(journal.identity(), generation)));
+        .thenCompose(journal ->
+            isFounder || belongsTo(journal, id)
+                ? CompletableFuture.completedStage(true)
+                : eraseIfExpendable(
+                    group,
+                    peer,
+                    id,
+                    isMoveTarget && mayEraseWithoutLeader(journal.identity(), generation)));
   }
 
   /**
@@ -181,11 +178,10 @@ final class RecoveredGroupCheck {
                 belongsTo(journal, id) || isLeftover.test(journal)
                     ? List.of()
                     : NewGroup.continuing(system, group, id, peer, journal))
-        .thenCompose(
-            journal ->
-                isLeftover.test(journal)
-                    ? PeerStorage.erase(system, group, peer, settings).thenApply(done -> false)
-                    : CompletableFuture.completedStage(true));
+        .thenCompose(journal ->
+            isLeftover.test(journal)
+                ? PeerStorage.erase(system, group, peer, settings).thenApply(done -> false)
+                : CompletableFuture.completedStage(true));
   }
 
   private static boolean belongsTo(Recovered journal, GroupId id) {
@@ -204,13 +200,10 @@ final class RecoveredGroupCheck {
       String group, PeerId peer, GroupId id, boolean atOnce) {
     CompletionStage<Boolean> isExpendable =
         atOnce ? CompletableFuture.completedStage(true) : isLed(group, id);
-    return isExpendable.thenCompose(
-        erases ->
-            erases
-                ? replicas
-                    .erase(group, peer, groups.settingsOf(group), machine)
-                    .thenApply(done -> true)
-                : CompletableFuture.completedStage(false));
+    return isExpendable.thenCompose(erases ->
+        erases
+            ? replicas.erase(group, peer, groups.settingsOf(group), machine).thenApply(done -> true)
+            : CompletableFuture.completedStage(false));
   }
 
   private CompletionStage<Boolean> isLed(String group, GroupId id) {
@@ -218,10 +211,9 @@ final class RecoveredGroupCheck {
         .of(group)
         .admin()
         .status()
-        .thenApply(
-            statuses ->
-                statuses.values().stream()
-                    .anyMatch(other -> other.isLeader() && other.groupId().equals(id)));
+        .thenApply(statuses ->
+            statuses.values().stream()
+                .anyMatch(other -> other.isLeader() && other.groupId().equals(id)));
   }
 
   private static boolean failed(String group, Throwable failure) {

@@ -114,10 +114,9 @@ record ReplicaRebuild(
     applier.applyCommitted(log, applied -> true, (index, entry, outcome) -> {});
     applier
         .failedEntry()
-        .ifPresent(
-            failed -> {
-              throw new IllegalStateException(failed.reason());
-            });
+        .ifPresent(failed -> {
+          throw new IllegalStateException(failed.reason());
+        });
   }
 
   private <S> Compacted write(

@@ -126,9 +126,8 @@ final class SavedPlacement {
    */
   private Set<String> peersIn(PlacementTable table) {
     return table.dataDirNumberOf(dataDirId).stream()
-        .flatMap(
-            dataDir ->
-                table.groupsOn(dataDir).stream().map(group -> new RemovedPeer(group, dataDir)))
+        .flatMap(dataDir ->
+            table.groupsOn(dataDir).stream().map(group -> new RemovedPeer(group, dataDir)))
         .map(RemovedPeer::toString)
         .collect(Collectors.toSet());
   }

@@ -213,20 +213,19 @@ public final class LeaderPlanner {
   private Set<Integer> nextFrontier(
       int from, Set<Integer> dataDirs, Map<Integer, Transfer> reachedBy, Set<Transfer> refused) {
     var next = new TreeSet<Integer>();
-    leaders.forEach(
-        (group, leader) -> {
-          if (dataDirs.contains(leader) && !excludedGroups.contains(group)) {
-            for (var other : table.groups().get(group)) {
-              if (other != from
-                  && leaderCounts.containsKey(other)
-                  && !reachedBy.containsKey(other)
-                  && !refused.contains(new Transfer(group, other))) {
-                reachedBy.put(other, new Transfer(group, other));
-                next.add(other);
-              }
-            }
+    leaders.forEach((group, leader) -> {
+      if (dataDirs.contains(leader) && !excludedGroups.contains(group)) {
+        for (var other : table.groups().get(group)) {
+          if (other != from
+              && leaderCounts.containsKey(other)
+              && !reachedBy.containsKey(other)
+              && !refused.contains(new Transfer(group, other))) {
+            reachedBy.put(other, new Transfer(group, other));
+            next.add(other);
           }
-        });
+        }
+      }
+    });
     return next;
   }
 

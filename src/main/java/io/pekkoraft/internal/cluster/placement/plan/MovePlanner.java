@@ -148,9 +148,8 @@ final class MovePlanner {
     this.canRun = canRun;
     table
         .dataDirs()
-        .forEach(
-            (number, dataDir) ->
-                dataDirs.put(number, new DataDirLoad(number, dataDir, present.contains(number))));
+        .forEach((number, dataDir) ->
+            dataDirs.put(number, new DataDirLoad(number, dataDir, present.contains(number))));
     table.groups().keySet().stream()
         .filter(isPlanned)
         .forEach(
@@ -296,11 +295,10 @@ final class MovePlanner {
     }
     return members.get(group).stream()
         .filter(from -> isApart(group, from) && !isBusy(from) && canMove(group, from))
-        .flatMap(
-            from ->
-                members.get(FIRST_GROUP).stream()
-                    .filter(to -> canTake(group, to) && !isBusy(to))
-                    .map(to -> move(group, from, to)))
+        .flatMap(from ->
+            members.get(FIRST_GROUP).stream()
+                .filter(to -> canTake(group, to) && !isBusy(to))
+                .map(to -> move(group, from, to)))
         .findFirst();
   }
 
@@ -433,9 +431,8 @@ final class MovePlanner {
   private Optional<Move> spreadOverZones() {
     return members.keySet().stream()
         .filter(group -> !follows(group))
-        .flatMap(
-            group ->
-                members.get(group).stream().flatMap(from -> moveOutOfZone(group, from).stream()))
+        .flatMap(group ->
+            members.get(group).stream().flatMap(from -> moveOutOfZone(group, from).stream()))
         .findFirst();
   }
 
@@ -489,9 +486,8 @@ final class MovePlanner {
     return from.groups.stream()
         .filter(group -> !group.equals(PlacementTable.GROUP) && !to.groups.contains(group))
         .filter(group -> canRun.test(group, to.number))
-        .filter(
-            group ->
-                to.countInZone(otherDataDirs(group, from)) <= from.countInZone(members.get(group)))
+        .filter(group ->
+            to.countInZone(otherDataDirs(group, from)) <= from.countInZone(members.get(group)))
         .filter(group -> canMove(group, from))
         .min(Comparator.comparing(group -> leads(from, group)));
   }

@@ -275,10 +275,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         && presentNumbers.size() == presentIds.size()
         && table.dataDirs().entrySet().stream()
             .filter(dataDir -> !table.groupsOn(dataDir.getKey()).isEmpty())
-            .allMatch(
-                dataDir ->
-                    dataDir.getValue().state() == DataDirState.UP
-                        && presentNumbers.contains(dataDir.getKey()))
+            .allMatch(dataDir ->
+                dataDir.getValue().state() == DataDirState.UP
+                    && presentNumbers.contains(dataDir.getKey()))
         && new MovePlanner(table, presentNumbers, 1).withLeaders(leaders).next().isEmpty();
   }
 
@@ -387,13 +386,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     return table
         .dataDirNumberOf(dataDirId)
         .filter(own -> hasVoters(table, own))
-        .filter(
-            own ->
-                withSameNode(table, own)
-                    .noneMatch(
-                        other ->
-                            table.dataDirs().get(other).state().isLost()
-                                && hasVoters(table, other)))
+        .filter(own ->
+            withSameNode(table, own)
+                .noneMatch(other ->
+                    table.dataDirs().get(other).state().isLost() && hasVoters(table, other)))
         .isPresent();
   }
 

@@ -389,12 +389,11 @@ public record PlacementTable(
    */
   public SortedSet<String> groupsOn(int dataDir) {
     var groupNames = new TreeSet<String>();
-    groups.forEach(
-        (group, members) -> {
-          if (members.contains(dataDir)) {
-            groupNames.add(group);
-          }
-        });
+    groups.forEach((group, members) -> {
+      if (members.contains(dataDir)) {
+        groupNames.add(group);
+      }
+    });
     moves.stream()
         .filter(move -> move.to() == dataDir)
         .forEach(move -> groupNames.add(move.group()));
@@ -598,13 +597,12 @@ public record PlacementTable(
     if (!isMachineGroup(name)) {
       return this;
     }
-    return with(
-        it -> {
-          it.machines.remove(name);
-          it.groups.remove(name);
-          it.moves.removeIf(move -> move.group().equals(name));
-          it.recoveries = recoveries.of(it.groups.keySet());
-        });
+    return with(it -> {
+      it.machines.remove(name);
+      it.groups.remove(name);
+      it.moves.removeIf(move -> move.group().equals(name));
+      it.recoveries = recoveries.of(it.groups.keySet());
+    });
   }
 
   /**
@@ -690,13 +688,11 @@ public record PlacementTable(
     if (evictionOf(node).isPresent()) {
       return this;
     }
-    return with(
-        it -> {
-          var replacements = replacementCount() + (reason.isReplacement() ? 1 : 0);
-          it.evictions.add(
-              new Eviction(evictionCount() + 1, node, reason, timeMillis, replacements));
-          it.evictions.subList(0, Math.max(0, it.evictions.size() - Eviction.MAX_KEPT)).clear();
-        });
+    return with(it -> {
+      var replacements = replacementCount() + (reason.isReplacement() ? 1 : 0);
+      it.evictions.add(new Eviction(evictionCount() + 1, node, reason, timeMillis, replacements));
+      it.evictions.subList(0, Math.max(0, it.evictions.size() - Eviction.MAX_KEPT)).clear();
+    });
   }
 
   /**
@@ -704,11 +700,10 @@ public record PlacementTable(
    * list {@code replacedMembers} is cleared.
    */
   public PlacementTable withMembers(List<NodeIncarnation> next) {
-    return with(
-        it -> {
-          it.members = next;
-          it.replacedMembers = List.of();
-        });
+    return with(it -> {
+      it.members = next;
+      it.replacedMembers = List.of();
+    });
   }
 
   /**
@@ -724,10 +719,9 @@ public record PlacementTable(
   public PlacementTable withFounder(NodeIncarnation founder) {
     var addresses = members.stream().map(NodeIncarnation::address).toList();
     var inherited = replacedMembers.stream().filter(it -> !addresses.contains(it.address()));
-    return with(
-        it -> {
-          it.replacedMembers = Stream.concat(inherited, members.stream()).toList();
-          it.members = List.of(founder);
-        });
+    return with(it -> {
+      it.replacedMembers = Stream.concat(inherited, members.stream()).toList();
+      it.members = List.of(founder);
+    });
   }
 }

@@ -176,15 +176,11 @@ public record QuorumRecovery(
 
   private Set<PeerId> voters(String group, Predicate<RaftStatus> grants) {
     return remaining(group).stream()
-        .filter(
-            dataDir ->
-                status(group, dataDir)
-                    .map(
-                        voter ->
-                            !voter.incomplete()
-                                && !voter.incarnationMismatch()
-                                && grants.test(voter))
-                    .orElse(true))
+        .filter(dataDir ->
+            status(group, dataDir)
+                .map(voter ->
+                    !voter.incomplete() && !voter.incarnationMismatch() && grants.test(voter))
+                .orElse(true))
         .map(PlacementTable::peerOn)
         .collect(Collectors.toSet());
   }
@@ -206,11 +202,10 @@ public record QuorumRecovery(
         table.dataDirs().keySet().stream()
             .filter(dataDir -> !lost.contains(dataDir) && survivor(group, dataDir).isPresent())
             .max(Comparator.comparing(dataDir -> survivor(group, dataDir).orElseThrow(), BY_DATA))
-            .or(
-                () ->
-                    table.dataDirs().keySet().stream()
-                        .filter(dataDir -> !lost.contains(dataDir))
-                        .findFirst())
+            .or(() ->
+                table.dataDirs().keySet().stream()
+                    .filter(dataDir -> !lost.contains(dataDir))
+                    .findFirst())
             .orElseThrow(
                 () -> new IllegalStateException("No data directory is left. Restore a backup."));
     return new Choice(group, founder, survivor(group, founder));

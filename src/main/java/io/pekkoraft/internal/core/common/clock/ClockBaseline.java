@@ -118,13 +118,12 @@ public final class ClockBaseline {
     Baseline mergedWith(Optional<Baseline> other) {
       return other
           .filter(it -> matches(it.origin) && it.observedSince <= observedSince)
-          .map(
-              it ->
-                  new Baseline(
-                      origin,
-                      it.observedSince,
-                      Math.min(trustedSince, it.trustedSince),
-                      it.observedSince < observedSince ? it.start : Math.max(start, it.start)))
+          .map(it ->
+              new Baseline(
+                  origin,
+                  it.observedSince,
+                  Math.min(trustedSince, it.trustedSince),
+                  it.observedSince < observedSince ? it.start : Math.max(start, it.start)))
           .orElse(this);
     }
   }
@@ -265,10 +264,9 @@ public final class ClockBaseline {
     var established =
         oldestFirst.stream()
             .filter(it -> it.matches(clusterOrigin))
-            .filter(
-                it ->
-                    it.observedSince() == own.observedSince()
-                        || it.age(now) >= Math.min(own.age(now), SETTLING_MICROS))
+            .filter(it ->
+                it.observedSince() == own.observedSince()
+                    || it.age(now) >= Math.min(own.age(now), SETTLING_MICROS))
             .findFirst();
     return previous
         .filter(it -> it.matches(clusterOrigin))

@@ -235,10 +235,9 @@ public final class ReadBackComparison {
       return compareElements(original, copy, comparesOrder);
     }
     return lostBehavior(written, read)
-        .or(
-            () ->
-                compareElements(
-                    original, copy, comparesOrder || IterationOrder.isLinkedOrSorted(written)));
+        .or(() ->
+            compareElements(
+                original, copy, comparesOrder || IterationOrder.isLinkedOrSorted(written)));
   }
 
   /**
@@ -257,15 +256,14 @@ public final class ReadBackComparison {
     return Stream.<Class<?>>of(EnumSet.class, EnumMap.class)
         .filter(type -> type.isInstance(written) && !type.isInstance(read))
         .map(Class::getSimpleName)
-        .map(
-            name ->
-                " changes from "
-                    + name
-                    + " to "
-                    + typeOf(read)
-                    + ", so declare it as "
-                    + name
-                    + " or copy it into an ordinary collection")
+        .map(name ->
+            " changes from "
+                + name
+                + " to "
+                + typeOf(read)
+                + ", so declare it as "
+                + name
+                + " or copy it into an ordinary collection")
         .findFirst();
   }
 

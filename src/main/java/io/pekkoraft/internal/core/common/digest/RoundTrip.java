@@ -131,12 +131,9 @@ public final class RoundTrip {
    */
   public static RoundTripException notReadable(Object value, Throwable cause) {
     return find(RoundTripException.class, cause)
-        .orElseGet(
-            () ->
-                failure(
-                    value,
-                    "can be serialized, but not read back: " + describe(value, cause),
-                    cause));
+        .orElseGet(() ->
+            failure(
+                value, "can be serialized, but not read back: " + describe(value, cause), cause));
   }
 
   private static RoundTripException failure(Object value, String what, @Nullable Throwable cause) {

@@ -252,13 +252,12 @@ final class PersistentCollections {
 
     private static String nameOf(Object value) {
       return Implementation.usualFor(value.getClass())
-          .orElseThrow(
-              () ->
-                  new IllegalArgumentException(
-                      value.getClass().getName()
-                          + " is not one of PCollections' own collection classes, so it can't be"
-                          + " read back. Use a class from org.pcollections, or register a Jackson"
-                          + " module for your class."))
+          .orElseThrow(() ->
+              new IllegalArgumentException(
+                  value.getClass().getName()
+                      + " is not one of PCollections' own collection classes, so it can't be"
+                      + " read back. Use a class from org.pcollections, or register a Jackson"
+                      + " module for your class."))
           .storedName;
     }
 

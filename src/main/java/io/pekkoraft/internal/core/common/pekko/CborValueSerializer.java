@@ -172,10 +172,9 @@ public final class CborValueSerializer extends JacksonSerializer {
       return result;
     }
     Try<Object> second =
-        Try.apply(
-            () ->
-                Serialization$.MODULE$.withTransportInformation(
-                    system(), () -> readerOfOldData().fromBinary(bytes, manifest)));
+        Try.apply(() ->
+            Serialization$.MODULE$.withTransportInformation(
+                system(), () -> readerOfOldData().fromBinary(bytes, manifest)));
     if (second.isFailure()) {
       result.failed().get().addSuppressed(second.failed().get());
       return result;

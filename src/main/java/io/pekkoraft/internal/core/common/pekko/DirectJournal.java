@@ -83,17 +83,16 @@ public abstract class DirectJournal extends AsyncWriteJournal {
     var earlier = unanswered.put(request.persistentActor(), answered);
     var inTurn = earlier == null ? result : earlier.thenCompose(done -> result);
     inTurn.whenComplete(
-        TraceContext.wrap(
-            (rejections, failure) -> {
-              reply(
-                  request,
-                  rejections,
-                  failure instanceof CompletionException && failure.getCause() != null
-                      ? failure.getCause()
-                      : failure);
-              unanswered.remove(request.persistentActor(), answered);
-              answered.complete(null);
-            }));
+        TraceContext.wrap((rejections, failure) -> {
+          reply(
+              request,
+              rejections,
+              failure instanceof CompletionException && failure.getCause() != null
+                  ? failure.getCause()
+                  : failure);
+          unanswered.remove(request.persistentActor(), answered);
+          answered.complete(null);
+        }));
   }
 
   private CompletionStage<? extends List<? extends Optional<? extends Throwable>>> start(

@@ -65,11 +65,10 @@ public final class ApplicationCode {
       }
       // Check the causes too: serializers and reflection wrap JVM errors in exceptions.
       return ExceptionCauses.of(thrown).stream()
-          .noneMatch(
-              cause ->
-                  cause instanceof VirtualMachineError
-                      || cause instanceof LinkageError
-                      || cause instanceof InterruptedException);
+          .noneMatch(cause ->
+              cause instanceof VirtualMachineError
+                  || cause instanceof LinkageError
+                  || cause instanceof InterruptedException);
     }
 
     private static String truncated(String message) {

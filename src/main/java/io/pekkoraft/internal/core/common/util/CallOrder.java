@@ -42,10 +42,9 @@ public final class CallOrder {
         previous == null
             ? CompletableFuture.completedFuture(call).thenCompose(Supplier::get)
             : previous.thenComposeAsync(done -> call.get(), executor);
-    return result.whenComplete(
-        (value, failure) -> {
-          lastCalls.remove(key, ended);
-          ended.complete(Done.done());
-        });
+    return result.whenComplete((value, failure) -> {
+      lastCalls.remove(key, ended);
+      ended.complete(Done.done());
+    });
   }
 }

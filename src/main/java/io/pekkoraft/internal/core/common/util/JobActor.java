@@ -83,14 +83,13 @@ public final class JobActor<J extends BackgroundJob> {
   public <T> CompletionStage<T> call(Function<J, T> function) {
     var result = new CompletableFuture<T>();
     actor.tell(
-        new Call(
-            () -> {
-              try {
-                result.complete(function.apply(job));
-              } catch (RuntimeException | LinkageError | StackOverflowError e) {
-                result.completeExceptionally(e);
-              }
-            }));
+        new Call(() -> {
+          try {
+            result.complete(function.apply(job));
+          } catch (RuntimeException | LinkageError | StackOverflowError e) {
+            result.completeExceptionally(e);
+          }
+        }));
     return result;
   }
 

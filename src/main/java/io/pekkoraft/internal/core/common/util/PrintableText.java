@@ -54,14 +54,13 @@ public final class PrintableText {
   private static String escape(String text, boolean keepLineFeeds) {
     var escaped = new StringBuilder(text.length());
     text.codePoints()
-        .forEach(
-            c -> {
-              if (isPrintable(c) || (keepLineFeeds && c == '\n')) {
-                escaped.appendCodePoint(c);
-              } else {
-                escaped.append(escape(c));
-              }
-            });
+        .forEach(c -> {
+          if (isPrintable(c) || (keepLineFeeds && c == '\n')) {
+            escaped.appendCodePoint(c);
+          } else {
+            escaped.append(escape(c));
+          }
+        });
     return escaped.toString();
   }
 

@@ -156,12 +156,11 @@ final class ClientSession {
   void close() {
     var sequenceToClose = current;
     current = Optional.empty();
-    sequenceToClose.ifPresent(
-        commandSequence ->
-            requests.add(
-                newRequest(
-                    replyTo -> new CloseSession(commandSequence.session(), replyTo),
-                    new SessionCallback(() -> {}))));
+    sequenceToClose.ifPresent(commandSequence ->
+        requests.add(
+            newRequest(
+                replyTo -> new CloseSession(commandSequence.session(), replyTo),
+                new SessionCallback(() -> {}))));
   }
 
   private PendingRequest<SessionId> newRequest(

@@ -77,10 +77,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
    *     addition to their own timeouts
    */
   public static Behavior<RaftClientRequest> create(ClientSetup setup, Duration startTime) {
-    return Behaviors.<Object>setup(
-            context ->
-                Behaviors.withTimers(
-                    timers -> new RaftClientActor(context, timers, setup, startTime)))
+    return Behaviors.<Object>setup(context ->
+            Behaviors.withTimers(timers -> new RaftClientActor(context, timers, setup, startTime)))
         .narrow();
   }
 

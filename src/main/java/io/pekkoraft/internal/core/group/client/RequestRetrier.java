@@ -232,11 +232,10 @@ public final class RequestRetrier {
     search
         .flatMap(PendingRequest::refusal)
         .filter(Overloaded.class::isInstance)
-        .ifPresent(
-            overloaded -> {
-              pending.remove(number);
-              request.failed(overloaded);
-            });
+        .ifPresent(overloaded -> {
+          pending.remove(number);
+          request.failed(overloaded);
+        });
   }
 
   private final class SearchCallback implements PendingRequest.Callback<VersionedConfiguration> {
@@ -418,19 +417,18 @@ public final class RequestRetrier {
   RaftException noEffectError(Optional<RaftException> refusal) {
     return refusal
         .filter(reason -> !(reason instanceof NotLeader))
-        .orElseGet(
-            () ->
-                new NotLeader(
-                    "No peer of group "
-                        + setup.group()
-                        + " "
-                        + peers
-                        + " served the request before the client gave up. The timeout is "
-                        + SettingsReader.text(settings.timeout())
-                        + " (pekko-raft.client.timeout). The request had no effect, so you can"
-                        + " repeat it. "
-                        + whyNotServed(),
-                    Optional.empty()));
+        .orElseGet(() ->
+            new NotLeader(
+                "No peer of group "
+                    + setup.group()
+                    + " "
+                    + peers
+                    + " served the request before the client gave up. The timeout is "
+                    + SettingsReader.text(settings.timeout())
+                    + " (pekko-raft.client.timeout). The request had no effect, so you can"
+                    + " repeat it. "
+                    + whyNotServed(),
+                Optional.empty()));
   }
 
   /**

@@ -178,11 +178,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
    */
   public static Behavior<Message> create(
       ClientSetup setup, SubscriptionStart start, Listener listener, boolean isTimeManual) {
-    return Behaviors.<Object>setup(
-            context ->
-                Behaviors.withTimers(
-                    timers ->
-                        new SubscriberActor(context, timers, setup, start, listener, isTimeManual)))
+    return Behaviors.<Object>setup(context ->
+            Behaviors.withTimers(timers ->
+                new SubscriberActor(context, timers, setup, start, listener, isTimeManual)))
         .narrow();
   }
 

@@ -127,9 +127,8 @@ public final class OtherGroupDetector {
       // not start to lead while the other group is holding an election.
       recentOtherLeader()
           .filter(known -> known.group().equals(envelope.group()))
-          .ifPresent(
-              known ->
-                  otherLeader = Optional.of(new OtherLeader(known.leader(), known.group(), now)));
+          .ifPresent(known ->
+              otherLeader = Optional.of(new OtherLeader(known.leader(), known.group(), now)));
     }
   }
 
@@ -167,12 +166,11 @@ public final class OtherGroupDetector {
    */
   public SortedMap<PeerId, GroupId> recentSenders() {
     var recent = new TreeMap<PeerId, GroupId>();
-    otherGroupPeers.forEach(
-        (from, sender) -> {
-          if (isRecent(sender.heardAt())) {
-            recent.put(from, sender.group());
-          }
-        });
+    otherGroupPeers.forEach((from, sender) -> {
+      if (isRecent(sender.heardAt())) {
+        recent.put(from, sender.group());
+      }
+    });
     return Collections.unmodifiableSortedMap(recent);
   }
 
@@ -225,16 +223,15 @@ public final class OtherGroupDetector {
         .filter(last -> isRecent(last.heardAt()))
         .map(Discovery::request)
         .filter(request -> !state.configuration().contains(request.from()))
-        .map(
-            request ->
-                describeOwnGroup()
-                    + ", but "
-                    + request.from()
-                    + " waits to bootstrap a group with "
-                    + request.founders().voters()
-                    + ". To keep the data of this peer, add the other founding members to its"
-                    + " group. To discard the data, stop its node, empty the data directory, which"
-                    + " has the data of all peers on the node, and start the node again");
+        .map(request ->
+            describeOwnGroup()
+                + ", but "
+                + request.from()
+                + " waits to bootstrap a group with "
+                + request.founders().voters()
+                + ". To keep the data of this peer, add the other founding members to its"
+                + " group. To discard the data, stop its node, empty the data directory, which"
+                + " has the data of all peers on the node, and start the node again");
   }
 
   private boolean isRecent(long heardAt) {

@@ -239,11 +239,10 @@ public final class CommandAdmission {
     var advice =
         snapshots
             .whyNotTaken()
-            .map(
-                reason ->
-                    "The log can't be shortened, because the group's snapshots fail. The group"
-                        + " rejects commands until the cause is corrected: "
-                        + reason)
+            .map(reason ->
+                "The log can't be shortened, because the group's snapshots fail. The group"
+                    + " rejects commands until the cause is corrected: "
+                    + reason)
             .orElse("Try again after the peer's next snapshot has freed space in the log.");
     return new Overloaded(
         "The log of "

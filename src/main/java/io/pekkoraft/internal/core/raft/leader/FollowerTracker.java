@@ -223,12 +223,11 @@ public final class FollowerTracker {
     var recentlyHeard = new TreeSet<PeerId>();
     recentlyHeard.add(state.id());
     var since = recentlyHeardSince();
-    lastHeardAt.forEach(
-        (follower, last) -> {
-          if (last - since >= 0) {
-            recentlyHeard.add(follower);
-          }
-        });
+    lastHeardAt.forEach((follower, last) -> {
+      if (last - since >= 0) {
+        recentlyHeard.add(follower);
+      }
+    });
     return recentlyHeard;
   }
 
@@ -284,13 +283,12 @@ public final class FollowerTracker {
   public Set<PeerId> ableToAppend() {
     var peers = new TreeSet<>(Set.of(state.id()));
     silence()
-        .forEach(
-            (follower, silence) -> {
-              if (silence.compareTo(leaderContact.electionTimeout().max()) <= 0
-                  && !progress.get(follower).isAwaitingSnapshot()) {
-                peers.add(follower);
-              }
-            });
+        .forEach((follower, silence) -> {
+          if (silence.compareTo(leaderContact.electionTimeout().max()) <= 0
+              && !progress.get(follower).isAwaitingSnapshot()) {
+            peers.add(follower);
+          }
+        });
     return peers;
   }
 
@@ -305,13 +303,12 @@ public final class FollowerTracker {
     var current = silence();
     // Ignore peers that are not voters, because no quorum depends on them.
     current.keySet().removeIf(follower -> !state.configuration().isVoter(follower));
-    lastSilence.forEach(
-        (follower, before) -> {
-          var silence = current.getOrDefault(follower, before);
-          if (silence.compareTo(before) < 0) {
-            leaderContact.followerAnswered(before);
-          }
-        });
+    lastSilence.forEach((follower, before) -> {
+      var silence = current.getOrDefault(follower, before);
+      if (silence.compareTo(before) < 0) {
+        leaderContact.followerAnswered(before);
+      }
+    });
     lastSilence = current;
   }
 }

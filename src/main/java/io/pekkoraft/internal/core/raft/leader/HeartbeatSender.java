@@ -101,12 +101,11 @@ public final class HeartbeatSender {
     replicator.stageNewEntries();
     followers
         .all()
-        .forEach(
-            (follower, progress) -> {
-              if (!replicator.sendMissingEntries(follower, progress) && asked.contains(follower)) {
-                replicator.sendHeartbeat(follower, progress, mayCoalesce);
-              }
-            });
+        .forEach((follower, progress) -> {
+          if (!replicator.sendMissingEntries(follower, progress) && asked.contains(follower)) {
+            replicator.sendHeartbeat(follower, progress, mayCoalesce);
+          }
+        });
     rounds.updateConfirmed(state.configuration()); // The leader alone may be a quorum.
   }
 
@@ -163,12 +162,11 @@ public final class HeartbeatSender {
     var result = new ArrayList<PeerId>();
     followers
         .all()
-        .forEach(
-            (follower, progress) -> {
-              if (progress.hasBulkInFlight()) {
-                result.add(follower);
-              }
-            });
+        .forEach((follower, progress) -> {
+          if (progress.hasBulkInFlight()) {
+            result.add(follower);
+          }
+        });
     return result;
   }
 

@@ -115,14 +115,13 @@ final class JournalPages {
             .filter(read -> read.getValue().number() == result.number())
             .map(read -> new Request(read.getKey(), read.getValue().index()))
             .findFirst();
-    request.ifPresent(
-        it -> {
-          forget(it.follower());
-          if (result instanceof EntriesRead read) {
-            pages.put(
-                it.follower(), new Page(it.index(), new RaftLog(read.previous(), read.entries())));
-          }
-        });
+    request.ifPresent(it -> {
+      forget(it.follower());
+      if (result instanceof EntriesRead read) {
+        pages.put(
+            it.follower(), new Page(it.index(), new RaftLog(read.previous(), read.entries())));
+      }
+    });
     return request;
   }
 

@@ -519,11 +519,8 @@ public final class LeaderMembership implements KnownPeers {
    * with {@code NotLeader}.
    */
   public void abandon() {
-    deferred.ifPresent(
-        request ->
-            request
-                .replyTo()
-                .tell(StatusReply.error(new RaftException.NotLeader(Optional.empty()))));
+    deferred.ifPresent(request ->
+        request.replyTo().tell(StatusReply.error(new RaftException.NotLeader(Optional.empty()))));
     deferred = Optional.empty();
     if (catchingUp.isEmpty()) {
       completeRequest(

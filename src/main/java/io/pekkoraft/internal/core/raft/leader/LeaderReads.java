@@ -242,11 +242,10 @@ public final class LeaderReads {
    * requests of followers.
    */
   public void refuse(RaftException reason) {
-    reads.abandon(
-        waiting -> {
-          if (waiting instanceof ClientRead read) {
-            read.read().replyTo().tell(StatusReply.error(reason));
-          }
-        });
+    reads.abandon(waiting -> {
+      if (waiting instanceof ClientRead read) {
+        read.read().replyTo().tell(StatusReply.error(reason));
+      }
+    });
   }
 }

@@ -95,14 +95,11 @@ final class LeaderRetention {
     // While a follower copies its on-disk data from another node, the leader keeps offering it
     // newer snapshots (see LeaderSnapshots). The follower needs only the entries after the snapshot
     // that it installs, so its pin advances to the index of the snapshot being sent.
-    pins.replaceAll(
-        (follower, index) ->
-            index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));
+    pins.replaceAll((follower, index) ->
+        index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));
     pins.keySet()
-        .removeIf(
-            follower ->
-                !snapshots.isSendingTo(follower)
-                    && followers.get(follower).match().isAtLeast(base));
+        .removeIf(follower ->
+            !snapshots.isSendingTo(follower) && followers.get(follower).match().isAtLeast(base));
     var storedByAll = persistence.durableIndex();
     for (var progress : followers.values()) {
       storedByAll = storedByAll.min(progress.match());

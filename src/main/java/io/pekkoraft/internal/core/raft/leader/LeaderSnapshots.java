@@ -156,21 +156,18 @@ public final class LeaderSnapshots {
   public void onReadResult(ReadResult result) {
     pendingReads.computeIfPresent(result.range().transfer(), (transfer, count) -> count - 1);
     findSender(result.range())
-        .ifPresent(
-            followerAndSender -> {
-              if (result instanceof ChunkRead read) {
-                send(
-                    followerAndSender.getKey(),
-                    followerAndSender.getValue(),
-                    read.range(),
-                    read.content());
-              } else if (result instanceof ChunkNotRead failed) {
-                replaceUnreadable(
-                    followerAndSender.getKey(),
-                    followerAndSender.getValue().meta(),
-                    failed.reason());
-              }
-            });
+        .ifPresent(followerAndSender -> {
+          if (result instanceof ChunkRead read) {
+            send(
+                followerAndSender.getKey(),
+                followerAndSender.getValue(),
+                read.range(),
+                read.content());
+          } else if (result instanceof ChunkNotRead failed) {
+            replaceUnreadable(
+                followerAndSender.getKey(), followerAndSender.getValue().meta(), failed.reason());
+          }
+        });
   }
 
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
@@ -281,15 +278,14 @@ public final class LeaderSnapshots {
     toRestart.clear();
     followers.forEach(this::begin);
     copying.forEach(this::offerNewest);
-    senders.forEach(
-        (follower, sender) -> {
-          // Resend nothing while chunks of this transfer are still being read from disk, because a
-          // resend would discard these chunks and read them again.
-          if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {
-            sender.tick();
-          }
-          sendNextChunks(follower, sender);
-        });
+    senders.forEach((follower, sender) -> {
+      // Resend nothing while chunks of this transfer are still being read from disk, because a
+      // resend would discard these chunks and read them again.
+      if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {
+        sender.tick();
+      }
+      sendNextChunks(follower, sender);
+    });
   }
 
   /**

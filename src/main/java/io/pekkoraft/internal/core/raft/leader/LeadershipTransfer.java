@@ -251,11 +251,10 @@ public final class LeadershipTransfer {
    * lost its leadership for a reason other than the transfer.
    */
   public void abandon() {
-    currentTransfer.ifPresent(
-        pending -> {
-          pending.leaderSteppedDown();
-          publishEnded(pending, pending.timeoutNowSent ? Outcome.COMPLETED : Outcome.SUPERSEDED);
-        });
+    currentTransfer.ifPresent(pending -> {
+      pending.leaderSteppedDown();
+      publishEnded(pending, pending.timeoutNowSent ? Outcome.COMPLETED : Outcome.SUPERSEDED);
+    });
   }
 
   private void publishEnded(PendingTransfer pending, Outcome outcome) {

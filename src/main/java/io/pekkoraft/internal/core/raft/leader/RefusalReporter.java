@@ -66,12 +66,11 @@ public final class RefusalReporter {
   }
 
   private void publishIf(Predicate<Unreported> isDue) {
-    unreported.forEach(
-        (reason, refusals) -> {
-          if (refusals.count() > 0 && isDue.test(refusals)) {
-            publish(reason, refusals.count());
-          }
-        });
+    unreported.forEach((reason, refusals) -> {
+      if (refusals.count() > 0 && isDue.test(refusals)) {
+        publish(reason, refusals.count());
+      }
+    });
   }
 
   private void publish(Reason reason, int count) {

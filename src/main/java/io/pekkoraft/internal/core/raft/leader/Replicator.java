@@ -225,15 +225,14 @@ public final class Replicator {
     if (quorumFirst.isActive()) {
       followers
           .all()
-          .forEach(
-              (follower, progress) -> {
-                // Defer only voters, because a peer that is about to become a voter must catch up
-                // within a time limit.
-                quorumFirst.committed(
-                    follower,
-                    index.isAfter(progress.match()) && state.configuration().isVoter(follower));
-                replicate(follower, progress);
-              });
+          .forEach((follower, progress) -> {
+            // Defer only voters, because a peer that is about to become a voter must catch up
+            // within a time limit.
+            quorumFirst.committed(
+                follower,
+                index.isAfter(progress.match()) && state.configuration().isVoter(follower));
+            replicate(follower, progress);
+          });
     }
   }
 

@@ -109,15 +109,11 @@ public final class TransferTargets {
   public Optional<PeerId> preferredIfDue() {
     return settings
         .returnLeadershipAfter()
-        .flatMap(
-            firstWait ->
-                policy.onHeartbeat(
-                    preferred()
-                        .filter(heartbeats::keepsUp)
-                        .filter(this::isFit)
-                        .filter(this::isWelcome),
-                    firstWait,
-                    leaderContact.clock().now()));
+        .flatMap(firstWait ->
+            policy.onHeartbeat(
+                preferred().filter(heartbeats::keepsUp).filter(this::isFit).filter(this::isWelcome),
+                firstWait,
+                leaderContact.clock().now()));
   }
 
   private Optional<PeerId> preferred() {

@@ -136,19 +136,18 @@ public final class ApplyLoop {
     var startNanos = context.nanoTime();
     var limitNanos = context.settings().heartbeatInterval().toNanos() / 2;
     var hasMore =
-        RaftDispatchers.withCallbacksTogether(
-            () ->
-                applier.applyCommitted(
-                    state.log(),
-                    appliedCount ->
-                        appliedCount < context.settings().limits().maxApplyBatch()
-                            && context.nanoTime() - startNanos < limitNanos
-                            && !context.isDiskStateLagging(),
-                    (index, entry, outcome) -> {
-                      snapshots.applied(entry);
+        RaftDispatchers.withCallbacksTogether(() ->
+            applier.applyCommitted(
+                state.log(),
+                appliedCount ->
+                    appliedCount < context.settings().limits().maxApplyBatch()
+                        && context.nanoTime() - startNanos < limitNanos
+                        && !context.isDiskStateLagging(),
+                (index, entry, outcome) -> {
+                  snapshots.applied(entry);
 
-                      listener.applied(index, entry, outcome);
-                    }));
+                  listener.applied(index, entry, outcome);
+                }));
     applier.failedEntry().filter(FailedEntry::mayHaveChanged).ifPresent(this::requireUndone);
     if (hasMore && !continueRequested) {
       continueRequested = true;

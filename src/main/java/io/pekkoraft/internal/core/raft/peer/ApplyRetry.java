@@ -125,15 +125,14 @@ public final class ApplyRetry {
   }
 
   public Optional<Problem> problem() {
-    return failedEntry.map(
-        entry ->
-            Problem.of(
-                Problem.Kind.APPLY_FAILING,
-                "has not been able to apply the entry at index "
-                    + entry.index()
-                    + " for "
-                    + failingFor().toMillis()
-                    + " ms, and applies nothing after it: "
-                    + entry.reason()));
+    return failedEntry.map(entry ->
+        Problem.of(
+            Problem.Kind.APPLY_FAILING,
+            "has not been able to apply the entry at index "
+                + entry.index()
+                + " for "
+                + failingFor().toMillis()
+                + " ms, and applies nothing after it: "
+                + entry.reason()));
   }
 }

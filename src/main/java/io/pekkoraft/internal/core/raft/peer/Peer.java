@@ -114,12 +114,11 @@ public final class Peer {
 
     this.stateFault = new StateFault(snapshots);
     this.applyLoop = new ApplyLoop(context, state, applier, applyRetry, snapshots);
-    restored.ifPresent(
-        loaded -> {
-          var snapshot = recovered.snapshot().orElseThrow();
-          applier.restore(loaded.at(snapshot.position()));
-          snapshots.publishInstalled(snapshot);
-        });
+    restored.ifPresent(loaded -> {
+      var snapshot = recovered.snapshot().orElseThrow();
+      applier.restore(loaded.at(snapshot.position()));
+      snapshots.publishInstalled(snapshot);
+    });
     state.continueClock(applier.runtime().stamp());
     context
         .diskState()

@@ -144,19 +144,15 @@ public final class PeerSnapshots {
   public Optional<Problem> failure() {
     return notInstalled
         .filter(last -> last.position().index().isAfter(applier.lastApplied()))
-        .map(
-            last ->
+        .map(last ->
+            Problem.of(
+                Problem.Kind.SNAPSHOT_FAILED,
+                "could not install its leader's snapshot, so it falls behind: " + last.reason()))
+        .or(() ->
+            whyNotTaken.map(reason ->
                 Problem.of(
                     Problem.Kind.SNAPSHOT_FAILED,
-                    "could not install its leader's snapshot, so it falls behind: "
-                        + last.reason()))
-        .or(
-            () ->
-                whyNotTaken.map(
-                    reason ->
-                        Problem.of(
-                            Problem.Kind.SNAPSHOT_FAILED,
-                            "could not take a snapshot, so its log grows: " + reason)));
+                    "could not take a snapshot, so its log grows: " + reason)));
   }
 
   private LogIndex lastIncludedIndex() {

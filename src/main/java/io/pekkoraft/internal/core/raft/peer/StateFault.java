@@ -51,16 +51,15 @@ public final class StateFault {
   /** Returns the problem to report in the peer's status, or empty if no fault is known. */
   public Optional<Problem> problem() {
     return reason()
-        .map(
-            text ->
-                Problem.of(
-                        Problem.Kind.STATE_NOT_SERIALIZABLE,
-                        "can't take snapshots, because its state does not survive serialization: "
-                            + text)
-                    .withAdvice(
-                        "Deploy a release that corrects the state's class. No data is lost, because"
-                            + " the log keeps all commands, but the group rejects commands when"
-                            + " its log is full."));
+        .map(text ->
+            Problem.of(
+                    Problem.Kind.STATE_NOT_SERIALIZABLE,
+                    "can't take snapshots, because its state does not survive serialization: "
+                        + text)
+                .withAdvice(
+                    "Deploy a release that corrects the state's class. No data is lost, because"
+                        + " the log keeps all commands, but the group rejects commands when"
+                        + " its log is full."));
   }
 
   /**
@@ -69,15 +68,14 @@ public final class StateFault {
    */
   public Optional<CommandRefused> refusal(String group) {
     return reason()
-        .map(
-            text ->
-                new CommandRefused(
-                    CommandRefused.Reason.NOT_SERIALIZABLE,
-                    "Group "
-                        + group
-                        + " has no memory left for its log, and can't take a snapshot to shorten"
-                        + " it. It rejects commands until you deploy a release whose state"
-                        + " survives serialization. No data is lost. The cause is: "
-                        + text));
+        .map(text ->
+            new CommandRefused(
+                CommandRefused.Reason.NOT_SERIALIZABLE,
+                "Group "
+                    + group
+                    + " has no memory left for its log, and can't take a snapshot to shorten"
+                    + " it. It rejects commands until you deploy a release whose state"
+                    + " survives serialization. No data is lost. The cause is: "
+                    + text));
   }
 }

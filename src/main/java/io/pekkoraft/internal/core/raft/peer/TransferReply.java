@@ -25,14 +25,13 @@ public final class TransferReply {
 
   public void leaderFound(PeerId leader) {
     take()
-        .ifPresent(
-            client -> {
-              if (leader.equals(client.successor())) {
-                client.replyTo().tell(StatusReply.success(leader));
-              } else {
-                fail(client, leader + " was elected");
-              }
-            });
+        .ifPresent(client -> {
+          if (leader.equals(client.successor())) {
+            client.replyTo().tell(StatusReply.success(leader));
+          } else {
+            fail(client, leader + " was elected");
+          }
+        });
   }
 
   /**

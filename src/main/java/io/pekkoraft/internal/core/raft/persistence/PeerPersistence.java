@@ -298,10 +298,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
       var completeness = state.completeness();
       if (completeness.equals(PeerEvent.Completeness.INITIAL)
           || events.stream()
-              .noneMatch(
-                  event ->
-                      event instanceof PeerEvent.PeerCreated
-                          || event instanceof PeerEvent.Compacted)) {
+              .noneMatch(event ->
+                  event instanceof PeerEvent.PeerCreated || event instanceof PeerEvent.Compacted)) {
         return events;
       }
       state.apply(completeness);

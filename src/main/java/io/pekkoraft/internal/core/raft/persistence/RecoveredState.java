@@ -112,16 +112,15 @@ public final class RecoveredState {
   private void applyGroupForced(PeerIdentity forcedIdentity) {
     identity = Optional.of(forcedIdentity);
     snapshot =
-        snapshot.map(
-            meta ->
-                new SnapshotMeta(
-                    meta.position(),
-                    ConfigurationFormat.encode(
-                        forcedIdentity.group(),
-                        new VersionedConfiguration(
-                            meta.position().index(), forcedIdentity.initialConfiguration())),
-                    meta.length(),
-                    meta.checksum()));
+        snapshot.map(meta ->
+            new SnapshotMeta(
+                meta.position(),
+                ConfigurationFormat.encode(
+                    forcedIdentity.group(),
+                    new VersionedConfiguration(
+                        meta.position().index(), forcedIdentity.initialConfiguration())),
+                meta.length(),
+                meta.checksum()));
     if (replayedEntries != null) {
       // Use CLOCK entries rather than NO_OP entries. The log may contain commands from release
       // 0.3.0 of this library, which must be applied by the rules of that release. These rules stay

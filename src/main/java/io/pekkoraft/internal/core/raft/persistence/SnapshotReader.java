@@ -75,14 +75,13 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   private Behavior<Command> onKeepOpen(KeepOpen request) {
     openSnapshots
         .entrySet()
-        .removeIf(
-            reading -> {
-              var unwanted = !request.ids().contains(reading.getKey());
-              if (unwanted) {
-                reading.getValue().close();
-              }
-              return unwanted;
-            });
+        .removeIf(reading -> {
+          var unwanted = !request.ids().contains(reading.getKey());
+          if (unwanted) {
+            reading.getValue().close();
+          }
+          return unwanted;
+        });
     return this;
   }
 

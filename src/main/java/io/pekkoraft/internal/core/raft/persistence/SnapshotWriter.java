@@ -166,17 +166,16 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       Optional<DiskState> diskState,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
-    return Behaviors.setup(
-        context ->
-            new SnapshotWriter(
-                context,
-                peerName,
-                storageSupplier,
-                format,
-                supportedVersion,
-                diskState,
-                cancellationFlag,
-                peer));
+    return Behaviors.setup(context ->
+        new SnapshotWriter(
+            context,
+            peerName,
+            storageSupplier,
+            format,
+            supportedVersion,
+            diskState,
+            cancellationFlag,
+            peer));
   }
 
   @Override

@@ -90,13 +90,12 @@ final class RoleEvents {
 
   private void leaderFound(PeerId leader) {
     transferReply.leaderFound(leader);
-    quorumLostAt.ifPresent(
-        since -> {
-          var timeWithoutQuorum = Duration.ofNanos(context.nanoTime() - since);
-          context.publish(
-              new RaftEvent.QuorumRegained(
-                  state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
-        });
+    quorumLostAt.ifPresent(since -> {
+      var timeWithoutQuorum = Duration.ofNanos(context.nanoTime() - since);
+      context.publish(
+          new RaftEvent.QuorumRegained(
+              state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
+    });
     quorumLostAt = Optional.empty();
     leaderlessSinceNanos = Optional.empty();
   }

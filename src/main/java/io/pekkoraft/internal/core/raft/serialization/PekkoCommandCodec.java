@@ -94,14 +94,13 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (!ApplicationCode.call(() -> results.isNeededFor(result, request))) {
       return encode(result);
     }
-    return ApplicationCode.call(
-        () -> {
-          var serializer = results.serializer();
-          var manifest = DeclaredResults.manifestOf(request);
-          var bytes = results.write(result, request);
-          deserializer.warnIfChanged(result, bytes, serializer, manifest);
-          return payloadOf(serializer, manifest.getBytes(StandardCharsets.UTF_8), bytes);
-        });
+    return ApplicationCode.call(() -> {
+      var serializer = results.serializer();
+      var manifest = DeclaredResults.manifestOf(request);
+      var bytes = results.write(result, request);
+      deserializer.warnIfChanged(result, bytes, serializer, manifest);
+      return payloadOf(serializer, manifest.getBytes(StandardCharsets.UTF_8), bytes);
+    });
   }
 
   /**
@@ -139,10 +138,9 @@ public final class PekkoCommandCodec implements CommandCodec {
    * @param mustReadBack whether to check that the serialized bytes can be deserialized
    */
   private Encoded encode(Object value, boolean mustReadBack) {
-    return ApplicationCode.call(
-        () ->
-            Serialization$.MODULE$.withTransportInformation(
-                serialization.system(), () -> write(value, mustReadBack)));
+    return ApplicationCode.call(() ->
+        Serialization$.MODULE$.withTransportInformation(
+            serialization.system(), () -> write(value, mustReadBack)));
   }
 
   private Encoded write(Object value, boolean mustReadBack) {

@@ -137,11 +137,10 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     var retainedIds = new TreeSet<>(ids);
     try {
       deleteAll(file -> SnapshotFileNames.isCommitted(file) && !retainedIds.contains(id(file)));
-      deleteAll(
-          file ->
-              SnapshotFileNames.isReceiving(file)
-                  && !retainedIds.isEmpty()
-                  && !isNewer(id(file), retainedIds.last()));
+      deleteAll(file ->
+          SnapshotFileNames.isReceiving(file)
+              && !retainedIds.isEmpty()
+              && !isNewer(id(file), retainedIds.last()));
     } catch (IOException e) {
       throw SnapshotErrors.unusableDirectory(directory, e);
     }

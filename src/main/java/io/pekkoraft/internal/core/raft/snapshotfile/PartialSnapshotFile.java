@@ -149,17 +149,16 @@ final class PartialSnapshotFile {
    * this method returns, the content and the new name are durable.
    */
   void commitAs(Path target, SnapshotMeta meta) {
-    runOrDiscard(
-        () -> {
-          if (block.size() > 0) {
-            writeBlock();
-          }
-          handle.write(SnapshotFileFormat.header(meta), 0);
-          handle.sync();
-          handle.close();
-          files.rename(file, target);
-          files.syncDirectory(target.getParent());
-        });
+    runOrDiscard(() -> {
+      if (block.size() > 0) {
+        writeBlock();
+      }
+      handle.write(SnapshotFileFormat.header(meta), 0);
+      handle.sync();
+      handle.close();
+      files.rename(file, target);
+      files.syncDirectory(target.getParent());
+    });
     open = false;
   }
 

@@ -80,32 +80,30 @@ final class EmbeddedJournal extends DirectJournal {
       long toSequenceNr,
       long max,
       Consumer<PersistentRepr> replay) {
-    return extension.use(
-        wal ->
-            wal.replay(
-                persistenceId,
-                fromSequenceNr,
-                toSequenceNr,
-                max,
-                stored -> replay.accept(toPersistentRepr(stored))));
+    return extension.use(wal ->
+        wal.replay(
+            persistenceId,
+            fromSequenceNr,
+            toSequenceNr,
+            max,
+            stored -> replay.accept(toPersistentRepr(stored))));
   }
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     // Check for lost writes here, because every recovery makes this call, even a recovery that
     // replays no events.
-    return extension.use(
-        wal -> {
-          if (wal.hasUnacceptedLoss() && !persistenceId.startsWith(REPLICATED_ID_PREFIX)) {
-            throw new WalException.Damaged(
-                "the journal has lost acknowledged writes, possibly of persistence id ["
-                    + persistenceId
-                    + "]. To continue with the remaining events, stop the node and run"
-                    + " `pekko-raft recover --data DIR --actors`",
-                null);
-          }
-          return wal.highestSequenceNr(persistenceId);
-        });
+    return extension.use(wal -> {
+      if (wal.hasUnacceptedLoss() && !persistenceId.startsWith(REPLICATED_ID_PREFIX)) {
+        throw new WalException.Damaged(
+            "the journal has lost acknowledged writes, possibly of persistence id ["
+                + persistenceId
+                + "]. To continue with the remaining events, stop the node and run"
+                + " `pekko-raft recover --data DIR --actors`",
+            null);
+      }
+      return wal.highestSequenceNr(persistenceId);
+    });
   }
 
   private LogRecord toRecord(PersistentRepr event) {

@@ -225,12 +225,11 @@ final class EventIndex {
 
   synchronized Map<String, StoredEvents> stored() {
     var stored = new HashMap<String, StoredEvents>();
-    byId.forEach(
-        (id, events) -> {
-          if (events.highest > events.deletedThrough) {
-            stored.put(id, new StoredEvents(events.deletedThrough + 1, events.highest));
-          }
-        });
+    byId.forEach((id, events) -> {
+      if (events.highest > events.deletedThrough) {
+        stored.put(id, new StoredEvents(events.deletedThrough + 1, events.highest));
+      }
+    });
     return stored;
   }
 

@@ -86,11 +86,10 @@ final class ReopeningWal implements AutoCloseable {
     var operationResult = new AtomicReference<CompletableFuture<T>>();
     var opening = reopenIfDue();
     var walAfterStart =
-        opening.thenApply(
-            wal -> {
-              operationResult.set(start(operation, wal));
-              return wal;
-            });
+        opening.thenApply(wal -> {
+          operationResult.set(start(operation, wal));
+          return wal;
+        });
     // The operation may already have run on this thread and caused the WAL to fail again. In that
     // case `current` is the next attempt to reopen the WAL, and must not be replaced.
     if (current == opening) {

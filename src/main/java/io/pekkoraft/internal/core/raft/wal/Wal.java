@@ -97,13 +97,12 @@ final class Wal implements AutoCloseable {
       failed.ifPresent(wal -> wal.requireAllWritesIn(scan));
       SegmentedLog log = SegmentedLog.open(scan, settings.segmentBytes());
       scan.lostEnd()
-          .ifPresent(
-              loss ->
-                  LOG.error(
-                      "The journal in [{}] has lost acknowledged writes at the end of its log: {}."
-                          + " Check the disk.",
-                      directory,
-                      loss));
+          .ifPresent(loss ->
+              LOG.error(
+                  "The journal in [{}] has lost acknowledged writes at the end of its log: {}."
+                      + " Check the disk.",
+                  directory,
+                  loss));
       var commits = new GroupCommit(log, executors, metrics, onFailure);
       return new Wal(directory, lock, log, commits, executors.readers());
     } catch (WalException.Damaged e) {
@@ -146,16 +145,15 @@ final class Wal implements AutoCloseable {
     try {
       DataDirectory.create(directory);
       return DirectoryLock.take(directory)
-          .orElseThrow(
-              () ->
-                  new WalException.NotOpened(
-                      "the directory ["
-                          + directory
-                          + "] is in use by another process, or by another actor system of this"
-                          + " process. Stop that process or actor system, or choose another"
-                          + " directory with pekko-raft.data-dir (in tests, include"
-                          + " classpath(\"pekko-raft-test\"))",
-                      null));
+          .orElseThrow(() ->
+              new WalException.NotOpened(
+                  "the directory ["
+                      + directory
+                      + "] is in use by another process, or by another actor system of this"
+                      + " process. Stop that process or actor system, or choose another"
+                      + " directory with pekko-raft.data-dir (in tests, include"
+                      + " classpath(\"pekko-raft-test\"))",
+                  null));
     } catch (IOException e) {
       throw new WalException.NotOpened(
           "the directory ["

@@ -120,12 +120,11 @@ public final class WalExtension implements Extension {
    */
   private static void startMaintenance(ExtendedActorSystem system, ReopeningWal wal) {
     var executor =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              var thread = new Thread(task, system.name() + "-pekko-raft.journal-maintenance");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newSingleThreadScheduledExecutor(task -> {
+          var thread = new Thread(task, system.name() + "-pekko-raft.journal-maintenance");
+          thread.setDaemon(true);
+          return thread;
+        });
     system.registerOnTermination(executor::shutdown);
     executor.scheduleWithFixedDelay(
         () -> wal.ifOpen().ifPresent(Wal::maintain),
@@ -332,14 +331,13 @@ public final class WalExtension implements Extension {
   <T> Future<T> use(Function<Wal, CompletableFuture<T>> operation) {
     Promise<T> promise = Promise.apply();
     start(operation)
-        .whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                promise.success(value);
-              } else {
-                promise.failure(causeOf(failure));
-              }
-            });
+        .whenComplete((value, failure) -> {
+          if (failure == null) {
+            promise.success(value);
+          } else {
+            promise.failure(causeOf(failure));
+          }
+        });
     return promise.future();
   }
 

@@ -158,14 +158,13 @@ final class NodeLiveness {
     var events = new ArrayList<NodeEvent>();
     lastPongs
         .entrySet()
-        .removeIf(
-            node -> {
-              var isUnreachable = isUnreachable(node.getValue(), now);
-              if (isUnreachable) {
-                events.add(new NodeEvent.Unreachable(node.getKey()));
-              }
-              return isUnreachable;
-            });
+        .removeIf(node -> {
+          var isUnreachable = isUnreachable(node.getValue(), now);
+          if (isUnreachable) {
+            events.add(new NodeEvent.Unreachable(node.getKey()));
+          }
+          return isUnreachable;
+        });
     return events;
   }
 

@@ -62,9 +62,8 @@ public record ClockedCalls(RaftNode node, String service) {
     var result = new CompletableFuture<StatusReply<byte[]>>();
     node.call(to, service, stamped(content), timeout, part -> earlierParts.accept(received(part)))
         .thenApply(reply -> map(reply, this::received))
-        .whenComplete(
-            (reply, failure) ->
-                LocalAsk.completing(result).accept(reply, ExceptionCauses.unwrapped(failure)));
+        .whenComplete((reply, failure) ->
+            LocalAsk.completing(result).accept(reply, ExceptionCauses.unwrapped(failure)));
     return result;
   }
 

@@ -140,12 +140,11 @@ final class PeerDiscovery implements NodeService {
     for (var member : reply.members()) {
       members.put(PeerId.of(member.peer()), AddressFromURIString.parse(member.node()));
     }
-    members.forEach(
-        (peer, address) -> {
-          if (addresses.recordMember(group, peer, address, node::isReachable)) {
-            LOG.info("Node {} reports that member {}/{} runs on {}", asked, group, peer, address);
-          }
-        });
+    members.forEach((peer, address) -> {
+      if (addresses.recordMember(group, peer, address, node::isReachable)) {
+        LOG.info("Node {} reports that member {}/{} runs on {}", asked, group, peer, address);
+      }
+    });
     if (reply.isFromLeader()) {
       addresses.forgetFormerMembers(group, members.keySet(), node::isReachable);
     }
@@ -155,12 +154,11 @@ final class PeerDiscovery implements NodeService {
   public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
     var group = new String(content, UTF_8);
     return addresses.peersOf(group).stream()
-        .flatMap(
-            peer ->
-                localPeers
-                    .get()
-                    .askHere(group, peer, replyTo -> new GetStatus(replyTo.narrow()), timeout)
-                    .stream())
+        .flatMap(peer ->
+            localPeers
+                .get()
+                .askHere(group, peer, replyTo -> new GetStatus(replyTo.narrow()), timeout)
+                .stream())
         .findFirst()
         .map(status -> status.thenApply(it -> membersOf(group, (RaftStatus) it)))
         .orElse(CompletableFuture.completedStage(new Members(0, false, List.of())))
@@ -170,10 +168,9 @@ final class PeerDiscovery implements NodeService {
   private Members membersOf(String group, RaftStatus status) {
     var members =
         status.configuration().configuration().peers().stream()
-            .flatMap(
-                peer ->
-                    addresses.of(group, peer).stream()
-                        .map(address -> new Member(peer.value(), address.toString())))
+            .flatMap(peer ->
+                addresses.of(group, peer).stream()
+                    .map(address -> new Member(peer.value(), address.toString())))
             .toList();
     return new Members(status.groupId().value(), status.isLeader(), members);
   }

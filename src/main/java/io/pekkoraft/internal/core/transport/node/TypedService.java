@@ -91,11 +91,9 @@ public final class TypedService<Q, R> {
     return CompletableFuture.completedStage(content)
         .thenCompose(bytes -> handler.apply(RaftCbor.read(Bytes.wrap(bytes), requestType)))
         .thenApply(reply -> StatusReply.success(isBulk() ? (byte[]) reply : RaftCbor.write(reply)))
-        .exceptionally(
-            failure ->
-                StatusReply.error(
-                    new ChangeRefused(
-                        ChangeRefused.Reason.FAILED, ExceptionCauses.reasonOf(failure))));
+        .exceptionally(failure ->
+            StatusReply.error(
+                new ChangeRefused(ChangeRefused.Reason.FAILED, ExceptionCauses.reasonOf(failure))));
   }
 
   /**

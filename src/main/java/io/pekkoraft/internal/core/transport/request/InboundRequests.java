@@ -188,15 +188,14 @@ public final class InboundRequests {
       @Nullable Class<?> requestType) {
     var counter = counterOf(nodeRequest);
     counter.incrementAndGet();
-    reply.whenComplete(
-        (result, failure) -> {
-          counter.decrementAndGet();
-          if (failure == null) {
-            sendReply(from, nodeRequest, serializeReply(result, requestType));
-          } else if (!(failure instanceof TimeoutException)) {
-            sendReply(from, nodeRequest, errorReply(exceptionFor(failure)));
-          } // A timeout needs no reply, because the requester times out as well.
-        });
+    reply.whenComplete((result, failure) -> {
+      counter.decrementAndGet();
+      if (failure == null) {
+        sendReply(from, nodeRequest, serializeReply(result, requestType));
+      } else if (!(failure instanceof TimeoutException)) {
+        sendReply(from, nodeRequest, errorReply(exceptionFor(failure)));
+      } // A timeout needs no reply, because the requester times out as well.
+    });
   }
 
   /**

@@ -205,11 +205,10 @@ public final class OutboundRequests {
       timeOut(number, request, Duration.ZERO);
       return reply;
     }
-    reply.whenComplete(
-        (received, failure) -> { // Also runs if the requester cancels the future.
-          timer.cancel();
-          inFlight.remove(number, request);
-        });
+    reply.whenComplete((received, failure) -> { // Also runs if the requester cancels the future.
+      timer.cancel();
+      inFlight.remove(number, request);
+    });
     nodeTransport.send(node, nodeRequest, content.length);
     return reply;
   }
@@ -323,16 +322,15 @@ public final class OutboundRequests {
    *     node may restart and answer them
    */
   public void failRequestsTo(Address node, long latestRequestNumber) {
-    inFlight.forEach(
-        (number, request) -> {
-          if (number <= latestRequestNumber
-              && request.node().equals(node)
-              && inFlight.remove(number, request)) {
-            request.fail(
-                new OutcomeUnknown(
-                    node + " has not answered the request, which may still take effect."));
-          }
-        });
+    inFlight.forEach((number, request) -> {
+      if (number <= latestRequestNumber
+          && request.node().equals(node)
+          && inFlight.remove(number, request)) {
+        request.fail(
+            new OutcomeUnknown(
+                node + " has not answered the request, which may still take effect."));
+      }
+    });
   }
 
   @FunctionalInterface

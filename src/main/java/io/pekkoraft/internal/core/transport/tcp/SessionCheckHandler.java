@@ -49,10 +49,9 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
     // handshake and so would never report a result.
     channel
         .closeFuture()
-        .addListener(
-            closed ->
-                check.verified.completeExceptionally(
-                    new IOException("The connection was closed before the TLS handshake ended.")));
+        .addListener(closed ->
+            check.verified.completeExceptionally(
+                new IOException("The connection was closed before the TLS handshake ended.")));
     return check.verified;
   }
 

@@ -259,11 +259,10 @@ public final class TcpTransport implements NodeTransport {
    */
   private void connect(Address node, OutboundConnection connection) {
     CompletableFuture.runAsync(() -> resolveAndConnect(node, connection), blockingExecutor)
-        .exceptionally(
-            failure -> {
-              onConnectFailed(node, connection, ExceptionCauses.unwrapped(failure));
-              return null;
-            });
+        .exceptionally(failure -> {
+          onConnectFailed(node, connection, ExceptionCauses.unwrapped(failure));
+          return null;
+        });
   }
 
   private void resolveAndConnect(Address node, OutboundConnection connection) {
@@ -282,22 +281,21 @@ public final class TcpTransport implements NodeTransport {
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .handler(initializer(this::setUpOutbound))
         .connect(socketAddress, localAddress.orElse(null))
-        .addListener(
-            (ChannelFuture connectFuture) -> {
-              if (!connectFuture.isSuccess()) {
-                onConnectFailed(node, connection, connectFuture.cause());
-                return;
-              }
-              var channel = connectFuture.channel();
-              try {
-                handshake.ifPresentOrElse(
-                    it -> secure(node, channel, it, connection),
-                    () -> sendHello(node, channel, connection));
-              } catch (RuntimeException | LinkageError e) {
-                channel.close();
-                onConnectFailed(node, connection, e);
-              }
-            });
+        .addListener((ChannelFuture connectFuture) -> {
+          if (!connectFuture.isSuccess()) {
+            onConnectFailed(node, connection, connectFuture.cause());
+            return;
+          }
+          var channel = connectFuture.channel();
+          try {
+            handshake.ifPresentOrElse(
+                it -> secure(node, channel, it, connection),
+                () -> sendHello(node, channel, connection));
+          } catch (RuntimeException | LinkageError e) {
+            channel.close();
+            onConnectFailed(node, connection, e);
+          }
+        });
   }
 
   /**
@@ -326,31 +324,29 @@ public final class TcpTransport implements NodeTransport {
   private void secure(
       Address node, Channel channel, NodeTls.Handshake handshake, OutboundConnection connection) {
     SessionCheckHandler.addTo(channel, handshake)
-        .whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                sendHello(node, channel, connection);
-              } else {
-                channel.close();
-                onConnectFailed(node, connection, failure);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure == null) {
+            sendHello(node, channel, connection);
+          } else {
+            channel.close();
+            onConnectFailed(node, connection, failure);
+          }
+        });
   }
 
   private void sendHello(Address node, Channel channel, OutboundConnection connection) {
     var hello = new HelloFrame(self, node.toString());
     channel
         .writeAndFlush(FrameFormat.write(HelloFrame.TYPE, hello.toBytes()))
-        .addListener(
-            (ChannelFuture writeFuture) -> {
-              if (writeFuture.isSuccess()) {
-                processEndDetector.outboundConnected(node);
-                connection.connected(channel);
-              } else {
-                channel.close();
-                onConnectFailed(node, connection, writeFuture.cause());
-              }
-            });
+        .addListener((ChannelFuture writeFuture) -> {
+          if (writeFuture.isSuccess()) {
+            processEndDetector.outboundConnected(node);
+            connection.connected(channel);
+          } else {
+            channel.close();
+            onConnectFailed(node, connection, writeFuture.cause());
+          }
+        });
   }
 
   private void onConnectFailed(Address node, OutboundConnection connection, Throwable failure) {

@@ -37,11 +37,10 @@ public final class PemEngineProvider implements SSLEngineProvider {
     this.contexts =
         TlsSettings.of(system.settings().config())
             .map(TlsContexts::of)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "TLS is enabled, but no PEM files are configured. Set certificate,"
-                            + " private-key and authority in pekko-raft.tls."));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "TLS is enabled, but no PEM files are configured. Set certificate,"
+                        + " private-key and authority in pekko-raft.tls."));
   }
 
   Instant expiry() {

@@ -52,14 +52,12 @@ public final class Console extends AllDirectives {
 
   /** Returns a route that redirects the root of a server, or of a path prefix, to the console. */
   public static Route redirectFromRoot() {
-    return Directives.pathEndOrSingleSlash(
-        () ->
-            Directives.extractUri(
-                uri ->
-                    redirectTo(
-                        uri.path().replaceFirst(".*/", "./")
-                            + (uri.path().endsWith("/") ? "" : "/")
-                            + "console")));
+    return Directives.pathEndOrSingleSlash(() ->
+        Directives.extractUri(uri ->
+            redirectTo(
+                uri.path().replaceFirst(".*/", "./")
+                    + (uri.path().endsWith("/") ? "" : "/")
+                    + "console")));
   }
 
   /**
@@ -67,11 +65,10 @@ public final class Console extends AllDirectives {
    * be wrong, because a proxy may have removed a prefix from the request's path.
    */
   private static Route redirectTo(String location) {
-    return Directives.get(
-        () ->
-            Directives.complete(
-                HttpResponse.create()
-                    .withStatus(StatusCodes.FOUND)
-                    .addHeader(RawHeader.create("Location", location))));
+    return Directives.get(() ->
+        Directives.complete(
+            HttpResponse.create()
+                .withStatus(StatusCodes.FOUND)
+                .addHeader(RawHeader.create("Location", location))));
   }
 }

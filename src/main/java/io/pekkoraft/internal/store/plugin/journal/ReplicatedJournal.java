@@ -88,24 +88,21 @@ final class ReplicatedJournal extends DirectJournal {
             persistenceId,
             () ->
                 highest(persistenceId)
-                    .thenCompose(
-                        highest -> {
-                          if (toSequenceNr < Long.MAX_VALUE) {
-                            // Fail the deletion if the stored events do not reach toSequenceNr
-                            // (apart from the recorded gaps), for example because a restore from a
-                            // backup has lost the latest events. The snapshot that replaces the
-                            // events to be deleted may have been lost too, and the actor then needs
-                            // the remaining events to recover. This check applies only if
-                            // SequenceGaps has a record of the id.
-                            SequenceConflict.requireReached(
-                                persistenceId,
-                                highest,
-                                gaps.requiredAt(persistenceId, toSequenceNr));
-                          }
-                          return store.ask(
-                              new DeleteEvents(
-                                  persistenceId, Math.min(toSequenceNr, highest), repairedAt));
-                        })
+                    .thenCompose(highest -> {
+                      if (toSequenceNr < Long.MAX_VALUE) {
+                        // Fail the deletion if the stored events do not reach toSequenceNr
+                        // (apart from the recorded gaps), for example because a restore from a
+                        // backup has lost the latest events. The snapshot that replaces the
+                        // events to be deleted may have been lost too, and the actor then needs
+                        // the remaining events to recover. This check applies only if
+                        // SequenceGaps has a record of the id.
+                        SequenceConflict.requireReached(
+                            persistenceId, highest, gaps.requiredAt(persistenceId, toSequenceNr));
+                      }
+                      return store.ask(
+                          new DeleteEvents(
+                              persistenceId, Math.min(toSequenceNr, highest), repairedAt));
+                    })
                     .thenAccept(done -> {})));
   }
 
@@ -136,11 +133,10 @@ final class ReplicatedJournal extends DirectJournal {
             persistenceId,
             () ->
                 highestFor(actor, persistenceId)
-                    .thenApply(
-                        highest -> {
-                          gaps.update(persistenceId, highest, fromSequenceNr);
-                          return highest;
-                        })));
+                    .thenApply(highest -> {
+                      gaps.update(persistenceId, highest, fromSequenceNr);
+                      return highest;
+                    })));
   }
 
   private CompletionStage<Long> highestFor(ActorRef actor, String persistenceId) {
@@ -192,17 +188,16 @@ final class ReplicatedJournal extends DirectJournal {
   private CompletionStage<PersistentRepr> toRepr(String localId, EventRecord event) {
     return store
         .decode(event.payload())
-        .thenApply(
-            value ->
-                PersistentRepr.apply(
-                        value,
-                        event.sequenceNr(),
-                        localId,
-                        event.adapterManifest(),
-                        /* deleted= */ false,
-                        /* sender= */ null,
-                        event.writer())
-                    .withTimestamp(event.timestamp()))
+        .thenApply(value ->
+            PersistentRepr.apply(
+                    value,
+                    event.sequenceNr(),
+                    localId,
+                    event.adapterManifest(),
+                    /* deleted= */ false,
+                    /* sender= */ null,
+                    event.writer())
+                .withTimestamp(event.timestamp()))
         .thenCombine(
             store.decodeIfPresent(event.metadata()),
             (repr, metadata) -> metadata.map(repr::withMetadata).orElse(repr));

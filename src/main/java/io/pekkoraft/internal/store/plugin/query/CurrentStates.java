@@ -83,11 +83,9 @@ final class CurrentStates {
   private Source<Entry, NotUsed> changed() {
     var layout = client.layout();
     return Source.from(layout.numbersOfSlices(feed.minSlice(), feed.maxSlice()))
-        .flatMapConcat(
-            group ->
-                Source.unfoldAsync(
-                    Optional.of(new Fetch(layout.firstSliceOf(group), feed, readTo)),
-                    this::nextPage))
+        .flatMapConcat(group ->
+            Source.unfoldAsync(
+                Optional.of(new Fetch(layout.firstSliceOf(group), feed, readTo)), this::nextPage))
         .mapConcat(FeedPage::entries);
   }
 
@@ -103,10 +101,9 @@ final class CurrentStates {
   private CompletionStage<List<Entry>> load(String id) {
     return client
         .ask(new LoadState(id), timeout)
-        .thenApply(
-            found ->
-                found.filter(this::isInFeed).map(state -> Entry.of(position, id, state)).stream()
-                    .toList());
+        .thenApply(found ->
+            found.filter(this::isInFeed).map(state -> Entry.of(position, id, state)).stream()
+                .toList());
   }
 
   private boolean isInFeed(StateRecord state) {

@@ -79,11 +79,10 @@ record FeedEntries(
     if (start instanceof TimestampOffset time) {
       return Source.lazyCompletionStage(
               () -> TimeStart.find(feeds.get(0), time.timestamp(), clock.now(), client, timeout))
-          .flatMapConcat(
-              found -> {
-                var query = new FeedQuery(feeds, SequenceRange.ALL, found.after(), 0, isLive);
-                return withChangedStates(query, fromTime(query, found));
-              });
+          .flatMapConcat(found -> {
+            var query = new FeedQuery(feeds, SequenceRange.ALL, found.after(), 0, isLive);
+            return withChangedStates(query, fromTime(query, found));
+          });
     } else if (start instanceof Sequence || Offset.noOffset().equals(start)) {
       var query = FeedQuery.resuming(feeds, numberOf(start), isLive);
       return withChangedStates(query, observed(query, query.after()));
@@ -102,11 +101,9 @@ record FeedEntries(
   private Source<Entry, NotUsed> fromTime(FeedQuery query, TimeStart start) {
     var feeds = query.feeds();
     return offsetBefore(feeds, start)
-        .flatMapConcat(
-            after ->
-                observed(
-                    new FeedQuery(feeds, SequenceRange.ALL, after, 0, query.isLive()),
-                    start.after()))
+        .flatMapConcat(after ->
+            observed(
+                new FeedQuery(feeds, SequenceRange.ALL, after, 0, query.isLive()), start.after()))
         .filter(start::includes)
         .dropWhile(start::isTooEarly);
   }
@@ -163,12 +160,11 @@ record FeedEntries(
    *     earlier entries and filter them out
    */
   private Source<Entry, NotUsed> observed(FeedQuery query, long start) {
-    return opening(
-        attributes ->
-            attributes
-                .getAttribute(QueryObserver.class)
-                .map(observer -> observedChunks(query, start, observer))
-                .orElseGet(() -> unobservedChunks(query)));
+    return opening(attributes ->
+        attributes
+            .getAttribute(QueryObserver.class)
+            .map(observer -> observedChunks(query, start, observer))
+            .orElseGet(() -> unobservedChunks(query)));
   }
 
   private Source<List<Entry>, NotUsed> unobservedChunks(FeedQuery query) {
@@ -186,16 +182,14 @@ record FeedEntries(
     Consumer<List<Entry>> onRead = query.isLive() ? observer::hasRead : chunk -> {};
     Supplier<CompletionStage<?>> onGap = () -> observer.reachesGap(start);
     return Source.completionStage(observer.removedTo(query.feeds()))
-        .flatMapConcat(
-            removedTo ->
-                Source.fromMaterializer(
-                    (materializer, attributes) -> {
-                      var reader = readers.openForProjection(followed, isListed, removedTo, onGap);
-                      if (followed.isLive()) {
-                        attributes.getAttribute(ReadPacing.class).ifPresent(reader::paceBy);
-                      }
-                      return chunks(reader, onRead);
-                    }));
+        .flatMapConcat(removedTo ->
+            Source.fromMaterializer((materializer, attributes) -> {
+              var reader = readers.openForProjection(followed, isListed, removedTo, onGap);
+              if (followed.isLive()) {
+                attributes.getAttribute(ReadPacing.class).ifPresent(reader::paceBy);
+              }
+              return chunks(reader, onRead);
+            }));
   }
 
   /**
@@ -214,13 +208,12 @@ record FeedEntries(
   private static Source<List<Entry>, NotUsed> chunks(
       FeedReader reader, Consumer<List<Entry>> onRead) {
     return Source.unfoldAsync(reader, it -> nextChunk(it, onRead))
-        .watchTermination(
-            (unused, ended) -> {
-              // Pass an executor explicitly, because a stage that Pekko has created would otherwise
-              // run the callback on the JDK's default executor.
-              ended.whenCompleteAsync((done, failure) -> reader.close(), Runnable::run);
-              return unused;
-            });
+        .watchTermination((unused, ended) -> {
+          // Pass an executor explicitly, because a stage that Pekko has created would otherwise
+          // run the callback on the JDK's default executor.
+          ended.whenCompleteAsync((done, failure) -> reader.close(), Runnable::run);
+          return unused;
+        });
   }
 
   private static CompletionStage<Optional<Pair<FeedReader, List<Entry>>>> nextChunk(
@@ -228,24 +221,23 @@ record FeedEntries(
     var next = new CompletableFuture<Optional<Pair<FeedReader, List<Entry>>>>();
     reader
         .next()
-        .whenComplete(
-            (chunk, failure) -> {
-              if (failure instanceof SequenceConflict) {
-                next.completeExceptionally(
-                    refusal(
-                        reader.query().feeds(),
-                        failure.getMessage()
-                            + ". The offset comes from another cluster, is newer than the backup"
-                            + " from which this cluster was restored, or belongs to a write that"
-                            + " was lost in a loss-of-quorum recovery"));
-              } else if (failure != null) {
-                next.completeExceptionally(failure);
-              } else {
-                onRead.accept(chunk);
-                next.complete(
-                    chunk.isEmpty() ? Optional.empty() : Optional.of(Pair.create(reader, chunk)));
-              }
-            });
+        .whenComplete((chunk, failure) -> {
+          if (failure instanceof SequenceConflict) {
+            next.completeExceptionally(
+                refusal(
+                    reader.query().feeds(),
+                    failure.getMessage()
+                        + ". The offset comes from another cluster, is newer than the backup"
+                        + " from which this cluster was restored, or belongs to a write that"
+                        + " was lost in a loss-of-quorum recovery"));
+          } else if (failure != null) {
+            next.completeExceptionally(failure);
+          } else {
+            onRead.accept(chunk);
+            next.complete(
+                chunk.isEmpty() ? Optional.empty() : Optional.of(Pair.create(reader, chunk)));
+          }
+        });
     return next;
   }
 

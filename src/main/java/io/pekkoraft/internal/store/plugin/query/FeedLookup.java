@@ -75,11 +75,10 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
       Fetch request, EventClient client, Duration timeout) {
     return client
         .ask(request, timeout)
-        .thenCompose(
-            page ->
-                page.entries().isEmpty() && page.nextBytes() > 0
-                    ? fetch(request.next(page).orElseThrow(), client, timeout)
-                    : CompletableFuture.completedStage(page.entries().stream().findFirst()));
+        .thenCompose(page ->
+            page.entries().isEmpty() && page.nextBytes() > 0
+                ? fetch(request.next(page).orElseThrow(), client, timeout)
+                : CompletableFuture.completedStage(page.entries().stream().findFirst()));
   }
 
   private static CompletionStage<Optional<Entry>> earliest(

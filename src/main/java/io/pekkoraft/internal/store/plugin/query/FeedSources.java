@@ -102,13 +102,12 @@ public record FeedSources(PluginStore store) {
     if (!query.firstFeed().isBySlices()) {
       return all.via(new QueryObserver.Notifier<>(query));
     }
-    return Source.<Element<T>, NotUsed>fromMaterializer(
-            (materializer, attributes) ->
-                attributes
-                    .getAttribute(QueryObserver.class)
-                    .map(it -> Source.completionStage(it.sharesOf(feeds)))
-                    .map(own -> own.flatMapConcat(it -> ofShares(it, entries, after, mode, decode)))
-                    .orElse(all))
+    return Source.<Element<T>, NotUsed>fromMaterializer((materializer, attributes) ->
+            attributes
+                .getAttribute(QueryObserver.class)
+                .map(it -> Source.completionStage(it.sharesOf(feeds)))
+                .map(own -> own.flatMapConcat(it -> ofShares(it, entries, after, mode, decode)))
+                .orElse(all))
         .mapMaterializedValue(unused -> NotUsed.getInstance())
         .via(new QueryObserver.Notifier<>(query));
   }
@@ -147,18 +146,16 @@ public record FeedSources(PluginStore store) {
       Function<Entry, CompletionStage<List<T>>> decode,
       ToLongFunction<Entry> start) {
     var results =
-        entries.map(
-            entry ->
-                decode
-                    .apply(entry)
-                    .handle(
-                        (values, failure) ->
-                            new UnreadableEntries.Decoded<Element<T>>(
-                                entry,
-                                failure == null
-                                    ? elements(entry, values, start.applyAsLong(entry))
-                                    : List.of(),
-                                ExceptionCauses.unwrapped(failure))));
+        entries.map(entry ->
+            decode
+                .apply(entry)
+                .handle((values, failure) ->
+                    new UnreadableEntries.Decoded<Element<T>>(
+                        entry,
+                        failure == null
+                            ? elements(entry, values, start.applyAsLong(entry))
+                            : List.of(),
+                        ExceptionCauses.unwrapped(failure))));
     if (store.hasAsyncSerializer()) { // Only asynchronous serializers need to read ahead.
       // A deserialization failure is already a normal result here. Keep any other failure wrapped
       // in its CompletionStage. If mapAsync saw the failure, it would fail the stream immediately
@@ -200,11 +197,10 @@ public record FeedSources(PluginStore store) {
             last ->
                 listing
                     .page(last, size)
-                    .thenApply(
-                        page ->
-                            page.stream()
-                                .reduce((earlier, later) -> later)
-                                .map(id -> Pair.create(Optional.of(id.persistenceId()), page))))
+                    .thenApply(page ->
+                        page.stream()
+                            .reduce((earlier, later) -> later)
+                            .map(id -> Pair.create(Optional.of(id.persistenceId()), page))))
         .mapConcat(page -> page)
         .map(id -> Namespace.local(id.persistenceId()))
         .take(limit);

@@ -163,10 +163,8 @@ final class ReplicatedReadJournal implements RaftReadJournal {
     return store.forCaller(
         store
             .ask(new Describe(store.namespace().qualify(persistenceId)))
-            .thenApply(
-                id ->
-                    Optional.of(id.highestSequenceNr())
-                        .filter(highest -> id.exists() && highest > 0)));
+            .thenApply(id ->
+                Optional.of(id.highestSequenceNr()).filter(highest -> id.exists() && highest > 0)));
   }
 
   @Override
@@ -182,13 +180,11 @@ final class ReplicatedReadJournal implements RaftReadJournal {
           String persistenceId, long sequenceNr) {
     return numbered(entryAt(persistenceId, sequenceNr))
         .runWith(Sink.headOption(), system)
-        .thenApply(
-            found ->
-                typedEnvelope(
-                    found.orElseThrow(
-                        () ->
-                            new NoSuchElementException(
-                                persistenceId + " has no event " + sequenceNr + "."))));
+        .thenApply(found ->
+            typedEnvelope(
+                found.orElseThrow(() ->
+                    new NoSuchElementException(
+                        persistenceId + " has no event " + sequenceNr + "."))));
   }
 
   @Override

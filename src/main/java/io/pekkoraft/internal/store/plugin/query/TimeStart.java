@@ -58,11 +58,10 @@ record TimeStart(
     }
     var start = new TimeStart(micros / 1000, micros > present, layout, new HashMap<>());
     return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all -> {
-              replies.forEach((group, reply) -> start.ranges.put(group, reply.join()));
-              return start;
-            });
+        .thenApply(all -> {
+          replies.forEach((group, reply) -> start.ranges.put(group, reply.join()));
+          return start;
+        });
   }
 
   /** Returns an offset at or below which the query has no entries, apart from imported entries. */

@@ -86,15 +86,14 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     var id = PrintableText.line(request.persistenceId());
     AUDIT.info("Change of {}: {}.", id, action);
     return ask(request)
-        .whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                AUDIT.info(
-                    "Change of {} has failed: {}",
-                    id,
-                    PrintableText.line(ExceptionCauses.reasonOf(failure)));
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (failure != null) {
+            AUDIT.info(
+                "Change of {} has failed: {}",
+                id,
+                PrintableText.line(ExceptionCauses.reasonOf(failure)));
+          }
+        });
   }
 
   public CompletionStage<EntityInventory> inspect(String id) {
@@ -122,17 +121,12 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
               + " entity, and repeat the deletion.");
     }
     return inspect(id)
-        .thenCompose(
-            entity ->
-                !entity.summary().exists()
-                    ? completedStage(attempt > 1)
-                    : tryToDelete(
-                            entity, Optional.empty(), keepsState, /* isRemoval= */ !keepsState)
-                        .thenCompose(
-                            isDone ->
-                                isDone
-                                    ? completedStage(true)
-                                    : deleteEntity(id, keepsState, attempt + 1)));
+        .thenCompose(entity ->
+            !entity.summary().exists()
+                ? completedStage(attempt > 1)
+                : tryToDelete(entity, Optional.empty(), keepsState, /* isRemoval= */ !keepsState)
+                    .thenCompose(isDone ->
+                        isDone ? completedStage(true) : deleteEntity(id, keepsState, attempt + 1)));
   }
 
   /**
@@ -164,22 +158,20 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   public CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
     return write(action, request)
         .thenApply(result -> true)
-        .exceptionallyCompose(
-            failure ->
-                ExceptionCauses.unwrapped(failure) instanceof SequenceConflict
-                    ? completedStage(false)
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            ExceptionCauses.unwrapped(failure) instanceof SequenceConflict
+                ? completedStage(false)
+                : CompletableFuture.failedStage(failure));
   }
 
   public CompletionStage<Done> deleteEventsTo(String id, long max) {
     return inspect(id)
-        .thenCompose(
-            entity -> {
-              var to = Math.min(max, entity.highest());
-              return write(
-                  "delete the events up to " + to,
-                  new DeleteEvents(entity.id(), to, entity.repairedAt()));
-            });
+        .thenCompose(entity -> {
+          var to = Math.min(max, entity.highest());
+          return write(
+              "delete the events up to " + to,
+              new DeleteEvents(entity.id(), to, entity.repairedAt()));
+        });
   }
 
   public CompletionStage<Done> deleteSnapshots(String id) {
@@ -189,22 +181,17 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   private CompletionStage<Done> deleteSnapshots(EntityInventory entity, long max) {
     return entity
         .newestSnapshot(max)
-        .map(
-            to ->
-                write(
-                    "delete the snapshots up to " + to,
-                    new DeleteSnapshots(
-                        entity.id(), SnapshotCriteria.upTo(to), entity.repairedAt())))
+        .map(to ->
+            write(
+                "delete the snapshots up to " + to,
+                new DeleteSnapshots(entity.id(), SnapshotCriteria.upTo(to), entity.repairedAt())))
         .orElse(NOTHING);
   }
 
   public CompletionStage<Done> deleteEventsBeforeSnapshot(String id) {
     return inspect(id)
-        .thenCompose(
-            it ->
-                it.newestSnapshot(Long.MAX_VALUE)
-                    .map(to -> deleteEventsTo(id, to))
-                    .orElse(NOTHING));
+        .thenCompose(it ->
+            it.newestSnapshot(Long.MAX_VALUE).map(to -> deleteEventsTo(id, to)).orElse(NOTHING));
   }
 
   /**
@@ -216,35 +203,33 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   public CompletionStage<Optional<SnapshotMetadata>> deleteOldSnapshots(
       String id, int toKeep, long keepAfterMillis) {
     return inspect(id)
-        .thenCompose(
-            entity -> {
-              var all = entity.snapshots();
-              var oldestKept =
-                  IntStream.range(0, all.size())
-                      .takeWhile(i -> i < toKeep || all.get(i).timestamp() > keepAfterMillis)
-                      .mapToObj(all::get)
-                      .reduce((newer, older) -> older);
-              return CompletionStages.mapIfPresent(
-                  oldestKept,
-                  it ->
-                      deleteSnapshots(entity, it.sequenceNr() - 1)
-                          .thenApply(
-                              done -> new SnapshotMetadata(id, it.sequenceNr(), it.timestamp())));
-            });
+        .thenCompose(entity -> {
+          var all = entity.snapshots();
+          var oldestKept =
+              IntStream.range(0, all.size())
+                  .takeWhile(i -> i < toKeep || all.get(i).timestamp() > keepAfterMillis)
+                  .mapToObj(all::get)
+                  .reduce((newer, older) -> older);
+          return CompletionStages.mapIfPresent(
+              oldestKept,
+              it ->
+                  deleteSnapshots(entity, it.sequenceNr() - 1)
+                      .thenApply(
+                          done -> new SnapshotMetadata(id, it.sequenceNr(), it.timestamp())));
+        });
   }
 
   public CompletionStage<Done> deleteState(String id) {
     return inspect(id)
-        .thenCompose(
-            entity -> {
-              var request =
-                  new DeleteState(
-                      entity.id(),
-                      entity.summary().revision() + 1,
-                      StateRecord.ADMIN_WRITE_ID,
-                      entity.repairedAt());
-              return entity.hasState() ? write("delete the durable state", request) : NOTHING;
-            });
+        .thenCompose(entity -> {
+          var request =
+              new DeleteState(
+                  entity.id(),
+                  entity.summary().revision() + 1,
+                  StateRecord.ADMIN_WRITE_ID,
+                  entity.repairedAt());
+          return entity.hasState() ? write("delete the durable state", request) : NOTHING;
+        });
   }
 
   /**
@@ -260,40 +245,37 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
       return NOTHING;
     }
     return inspect(id)
-        .thenApply(
-            it ->
-                new ResetNumbers(
-                    it.id(),
-                    sequenceNr ? it.highest() : 0,
-                    revision ? it.summary().revision() : 0,
-                    it.repairedAt()))
-        .thenCompose(
-            request ->
-                awaitProjections(id, timeout.dividedBy(POLL_INTERVAL))
-                    .thenCompose(done -> write("reset its sequence number or revision", request)));
+        .thenApply(it ->
+            new ResetNumbers(
+                it.id(),
+                sequenceNr ? it.highest() : 0,
+                revision ? it.summary().revision() : 0,
+                it.repairedAt()))
+        .thenCompose(request ->
+            awaitProjections(id, timeout.dividedBy(POLL_INTERVAL))
+                .thenCompose(done -> write("reset its sequence number or revision", request)));
   }
 
   private CompletionStage<Done> awaitProjections(String id, long polls) {
     return client
         .sweep(namespace.qualify(id), /* expiredTo= */ 0, timeout)
-        .thenCompose(
-            swept -> {
-              if (swept.isComplete()) {
-                return NOTHING;
-              } else if (swept.holders().isEmpty()) {
-                return awaitProjections(id, polls);
-              } else if (polls <= 0) {
-                throw new IllegalStateException(
-                    id
-                        + " is deleted, but its sequence number or revision is not reset, because"
-                        + " these projections have yet to process its data: "
-                        + String.join(", ", swept.holders())
-                        + ". Try again when they have caught up.");
-              }
-              return new CompletableFuture<Done>()
-                  .completeOnTimeout(Done.done(), POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-                  .thenCompose(done -> awaitProjections(id, polls - 1));
-            });
+        .thenCompose(swept -> {
+          if (swept.isComplete()) {
+            return NOTHING;
+          } else if (swept.holders().isEmpty()) {
+            return awaitProjections(id, polls);
+          } else if (polls <= 0) {
+            throw new IllegalStateException(
+                id
+                    + " is deleted, but its sequence number or revision is not reset, because"
+                    + " these projections have yet to process its data: "
+                    + String.join(", ", swept.holders())
+                    + ". Try again when they have caught up.");
+          }
+          return new CompletableFuture<Done>()
+              .completeOnTimeout(Done.done(), POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+              .thenCompose(done -> awaitProjections(id, polls - 1));
+        });
   }
 
   /** Applies {@code change} to the ids one after another, and stops at the first failure. */

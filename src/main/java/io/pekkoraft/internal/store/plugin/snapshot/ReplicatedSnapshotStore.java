@@ -194,13 +194,12 @@ class ReplicatedSnapshotStore extends SnapshotStore {
 
   private CompletionStage<SelectedSnapshot> selected(String localId, SnapshotRecord snapshot) {
     return CompletionStages.mapIfPresent(snapshot.metadata(), store::decode)
-        .thenApply(
-            metadata ->
-                new SnapshotMetadata(
-                    localId,
-                    snapshot.sequenceNr(),
-                    snapshot.timestamp(),
-                    OptionConverters.toScala(metadata)))
+        .thenApply(metadata ->
+            new SnapshotMetadata(
+                localId,
+                snapshot.sequenceNr(),
+                snapshot.timestamp(),
+                OptionConverters.toScala(metadata)))
         .thenCombine(store.decode(snapshot.payload()), SelectedSnapshot::new);
   }
 }

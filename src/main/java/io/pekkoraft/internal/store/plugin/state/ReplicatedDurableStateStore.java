@@ -74,13 +74,10 @@ public final class ReplicatedDurableStateStore
   public CompletionStage<GetObjectResult<Object>> getObject(String localId) {
     var persistenceId = store.namespace().qualify(localId);
     return run(persistenceId, () -> store.ask(new LoadState(persistenceId)))
-        .thenCompose(
-            state ->
-                CompletionStages.mapIfPresent(state.flatMap(StateRecord::payload), store::decode)
-                    .thenApply(
-                        value ->
-                            new GetObjectResult<>(
-                                value, state.map(StateRecord::revision).orElse(0L))));
+        .thenCompose(state ->
+            CompletionStages.mapIfPresent(state.flatMap(StateRecord::payload), store::decode)
+                .thenApply(value ->
+                    new GetObjectResult<>(value, state.map(StateRecord::revision).orElse(0L))));
   }
 
   @Override
@@ -92,14 +89,13 @@ public final class ReplicatedDurableStateStore
     var state =
         store
             .encode(value)
-            .thenApply(
-                payload ->
-                    new StateRecord(
-                        revision,
-                        0,
-                        newWriteId(),
-                        Optional.of(payload),
-                        Objects.requireNonNullElse(tag, "")));
+            .thenApply(payload ->
+                new StateRecord(
+                    revision,
+                    0,
+                    newWriteId(),
+                    Optional.of(payload),
+                    Objects.requireNonNullElse(tag, "")));
     return run(
         persistenceId,
         () ->
@@ -117,11 +113,10 @@ public final class ReplicatedDurableStateStore
         () ->
             store
                 .ask(new Describe(persistenceId))
-                .thenCompose(
-                    id ->
-                        id.revision() == 0
-                            ? CompletableFuture.completedStage(Done.done())
-                            : delete(persistenceId, id.revision() + 1)));
+                .thenCompose(id ->
+                    id.revision() == 0
+                        ? CompletableFuture.completedStage(Done.done())
+                        : delete(persistenceId, id.revision() + 1)));
   }
 
   /**
@@ -183,37 +178,35 @@ public final class ReplicatedDurableStateStore
             offset,
             mode,
             entry -> store.decodeIfPresent(entry.payload()).thenApply(state -> List.of(state)))
-        .map(
-            change -> {
-              var entry = change.entry();
-              return change.value().isEmpty()
-                  ? new DeletedDurableState<>(
-                      change.persistenceId(), entry.number(), change.offset(), entry.timestamp())
-                  : new UpdatedDurableState<>(
-                      change.persistenceId(),
-                      entry.number(),
-                      change.value().get(),
-                      change.offset(),
-                      entry.timestamp());
-            });
+        .map(change -> {
+          var entry = change.entry();
+          return change.value().isEmpty()
+              ? new DeletedDurableState<>(
+                  change.persistenceId(), entry.number(), change.offset(), entry.timestamp())
+              : new UpdatedDurableState<>(
+                  change.persistenceId(),
+                  entry.number(),
+                  change.value().get(),
+                  change.offset(),
+                  entry.timestamp());
+        });
   }
 
   private CompletionStage<Done> delete(String persistenceId, long revision) {
     return store
         .ask(new DeleteState(persistenceId, revision, newWriteId()))
-        .exceptionallyCompose(
-            failure -> {
-              var cause = ExceptionCauses.unwrapped(failure);
-              // Log the failure, because DurableStateBehavior ignores the result of a deletion.
-              LOG.error(
-                  "The deletion of the durable state of {} has failed: {}",
-                  persistenceId,
-                  cause.getMessage());
-              return CompletableFuture.failedStage(
-                  cause instanceof SequenceConflict && SupportedStack.hasPekko1(1)
-                      ? SincePekko11.wrongRevision(cause)
-                      : cause);
-            });
+        .exceptionallyCompose(failure -> {
+          var cause = ExceptionCauses.unwrapped(failure);
+          // Log the failure, because DurableStateBehavior ignores the result of a deletion.
+          LOG.error(
+              "The deletion of the durable state of {} has failed: {}",
+              persistenceId,
+              cause.getMessage());
+          return CompletableFuture.failedStage(
+              cause instanceof SequenceConflict && SupportedStack.hasPekko1(1)
+                  ? SincePekko11.wrongRevision(cause)
+                  : cause);
+        });
   }
 
   private <R> CompletionStage<R> run(String persistenceId, Supplier<CompletionStage<R>> call) {

@@ -24,11 +24,10 @@ class GossipAcceleratorTest {
               systems.startNode("n2", "store", settings));
 
       for (var node : nodes) {
-        awaitUntil(
-            () -> {
-              var state = Cluster.get(node).state();
-              return state.members().size() == 2 && GossipAccelerator.isStable(state);
-            });
+        awaitUntil(() -> {
+          var state = Cluster.get(node).state();
+          return state.members().size() == 2 && GossipAccelerator.isStable(state);
+        });
       }
     }
   }

@@ -63,10 +63,8 @@ class JoiningOverNodesTest {
       nodes.awaitUp(id);
     }
     for (var cluster : all) {
-      awaitUntil(
-          () ->
-              all.stream()
-                  .allMatch(other -> cluster.state().members().contains(other.selfMember())));
+      awaitUntil(() ->
+          all.stream().allMatch(other -> cluster.state().members().contains(other.selfMember())));
     }
   }
 

@@ -67,9 +67,8 @@ class DurableStorageTest {
     var memory = Files.createDirectory(directory.resolve("memory")).toRealPath();
     var link = Files.createSymbolicLink(directory.resolve("link"), memory);
     var config = config("/m/disk", "snapshots.dir = \"" + link + "/new\"");
-    assertThatThrownBy(
-            () ->
-                DurableStorage.require(config, HOST, "2 1 0:1 / " + memory + " rw - tmpfs none rw"))
+    assertThatThrownBy(() ->
+            DurableStorage.require(config, HOST, "2 1 0:1 / " + memory + " rw - tmpfs none rw"))
         .hasMessageContainingAll("snapshots.dir", "in memory");
   }
 

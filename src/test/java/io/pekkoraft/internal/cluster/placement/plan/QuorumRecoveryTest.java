@@ -93,9 +93,8 @@ class QuorumRecoveryTest {
                 after(Set.of(3), replica(1, 5), incomplete(2, 6)),
                 after(Set.of(3), incomplete(1, 9), replica(2, 5).withLastTerm(Term.of(2))),
                 after(Set.of(3), withoutState(1, 9), replica(2, 5))))
-        .allSatisfy(
-            recovery ->
-                assertThat(recovery.choices()).extracting(Choice::founder).containsExactly(2));
+        .allSatisfy(recovery ->
+            assertThat(recovery.choices()).extracting(Choice::founder).containsExactly(2));
   }
 
   @Test

@@ -223,11 +223,10 @@ class DirectJournalTest {
     var seen = KIT.<String>createTestProbe();
     var actor =
         KIT.spawn(
-            Behaviors.receiveMessage(
-                reply -> {
-                  seen.ref().tell("" + Context.current().get(user));
-                  return Behaviors.same();
-                }),
+            Behaviors.receiveMessage(reply -> {
+              seen.ref().tell("" + Context.current().get(user));
+              return Behaviors.same();
+            }),
             DispatcherSelector.fromConfig(CallingThreadDispatcher.Id()));
     assertReplies(List.of(DEFER), SUCCESSFUL, DEFERRED); // Starts the journal.
     var journal = ScriptedJournal.instance;

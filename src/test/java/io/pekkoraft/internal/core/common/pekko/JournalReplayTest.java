@@ -71,11 +71,10 @@ class JournalReplayTest {
         };
     var props = JournalReplay.props(new JournalReplay.Range("probed", "id", 1, 120), listener);
     KIT.spawn(
-        Behaviors.setup(
-            context -> {
-              Adapter.actorOf(context, props);
-              return Behaviors.empty();
-            }));
+        Behaviors.setup(context -> {
+          Adapter.actorOf(context, props);
+          return Behaviors.empty();
+        }));
     assertThat(answerWithEventsOf("a")).isEqualTo(1);
   }
 

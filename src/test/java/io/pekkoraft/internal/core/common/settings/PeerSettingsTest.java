@@ -27,9 +27,8 @@ class PeerSettingsTest {
           .ignoringFields("config")
           .isEqualTo(settingsWith(text))
           .isNotEqualTo(settingsWith(""));
-      assertThatThrownBy(
-              () ->
-                  PeerSettings.create(kit.system(), ConfigFactory.parseString("client.time = 1s")))
+      assertThatThrownBy(() ->
+              PeerSettings.create(kit.system(), ConfigFactory.parseString("client.time = 1s")))
           .hasMessageContaining("[pekko-raft.client.time]");
     } finally {
       kit.shutdownTestKit();

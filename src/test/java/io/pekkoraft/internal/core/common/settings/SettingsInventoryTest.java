@@ -47,11 +47,10 @@ class SettingsInventoryTest {
 
   private static Stream<String> keys(String path, ConfigObject section) {
     return section.keySet().stream()
-        .flatMap(
-            name ->
-                section.get(name) instanceof ConfigObject inner && !inner.isEmpty()
-                    ? keys(path + "." + name, inner)
-                    : Stream.of(path + "." + name));
+        .flatMap(name ->
+            section.get(name) instanceof ConfigObject inner && !inner.isEmpty()
+                ? keys(path + "." + name, inner)
+                : Stream.of(path + "." + name));
   }
 
   @Test

@@ -21,11 +21,10 @@ class ApplicationCodeTest {
     return catchThrowableOfType(
         ApplicationFailure.class,
         () ->
-            ApplicationCode.call(
-                () -> {
-                  throwUnchecked(thrown);
-                  return null;
-                }));
+            ApplicationCode.call(() -> {
+              throwUnchecked(thrown);
+              return null;
+            }));
   }
 
   @SuppressWarnings("unchecked")

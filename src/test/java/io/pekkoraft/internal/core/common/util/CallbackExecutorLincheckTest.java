@@ -50,15 +50,14 @@ class CallbackExecutorLincheckTest {
           executor.execute(() -> {});
           Interleavings.runAll(tasks);
           // The race takes place inside this callback, so its task counts as blocked.
-          executor.execute(
-              () -> {
-                threads.run(checks.remove(), () -> executor.execute(runs::incrementAndGet));
-                if (!checks.isEmpty()) {
-                  checks.remove().run();
-                }
-                Interleavings.runAll(tasks);
-                runsWhileBlocked.set(runs.get());
-              });
+          executor.execute(() -> {
+            threads.run(checks.remove(), () -> executor.execute(runs::incrementAndGet));
+            if (!checks.isEmpty()) {
+              checks.remove().run();
+            }
+            Interleavings.runAll(tasks);
+            runsWhileBlocked.set(runs.get());
+          });
           Interleavings.runAll(tasks);
           assertEquals(1, runsWhileBlocked.get());
         });

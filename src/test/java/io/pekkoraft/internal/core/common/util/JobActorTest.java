@@ -56,10 +56,9 @@ class JobActorTest {
     var actor = new JobActor<>(testKit.system(), "job", job);
 
     var result =
-        actor.call(
-            it -> {
-              throw new NoClassDefFoundError("on purpose");
-            });
+        actor.call(it -> {
+          throw new NoClassDefFoundError("on purpose");
+        });
 
     assertThatThrownBy(() -> await(result)).hasCauseInstanceOf(NoClassDefFoundError.class);
     await(actor.call(it -> it));

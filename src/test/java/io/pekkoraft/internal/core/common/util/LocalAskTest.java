@@ -36,12 +36,11 @@ class LocalAskTest {
   }
 
   private static Behavior<Request> replyingTwice() {
-    return Behaviors.receiveMessage(
-        request -> {
-          request.replyTo().tell("first");
-          request.replyTo().tell("second");
-          return Behaviors.same();
-        });
+    return Behaviors.receiveMessage(request -> {
+      request.replyTo().tell("first");
+      request.replyTo().tell("second");
+      return Behaviors.same();
+    });
   }
 
   @Test
@@ -126,22 +125,19 @@ class LocalAskTest {
     var clients = RaftDispatchers.clients(kit.system());
     var released = new CompletableFuture<Void>();
     var done = new CountDownLatch(4);
-    clients.execute(
-        () -> {
-          throw new IllegalStateException("expected by this test");
-        });
+    clients.execute(() -> {
+      throw new IllegalStateException("expected by this test");
+    });
     for (var i = 0; i < 3; i++) {
-      clients.execute(
-          () -> {
-            released.join();
-            done.countDown();
-          });
+      clients.execute(() -> {
+        released.join();
+        done.countDown();
+      });
     }
-    clients.execute(
-        () -> {
-          released.complete(null);
-          done.countDown();
-        });
+    clients.execute(() -> {
+      released.complete(null);
+      done.countDown();
+    });
     assertThat(done.await(30, SECONDS)).isTrue();
   }
 }

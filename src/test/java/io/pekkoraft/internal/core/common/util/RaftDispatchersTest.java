@@ -19,13 +19,12 @@ class RaftDispatchersTest {
       var callbacks = RaftDispatchers.clients(kit.system());
       var last = new CompletableFuture<Boolean>();
 
-      RaftDispatchers.withCallbacksTogether(
-          () -> {
-            var awaited =
-                CompletableFuture.supplyAsync(() -> true, callbacks).orTimeout(30, SECONDS).join();
-            callbacks.execute(() -> last.complete(awaited));
-            return true;
-          });
+      RaftDispatchers.withCallbacksTogether(() -> {
+        var awaited =
+            CompletableFuture.supplyAsync(() -> true, callbacks).orTimeout(30, SECONDS).join();
+        callbacks.execute(() -> last.complete(awaited));
+        return true;
+      });
 
       assertThat(await(last)).isTrue();
     } finally {

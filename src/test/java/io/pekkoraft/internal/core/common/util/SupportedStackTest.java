@@ -58,9 +58,8 @@ class SupportedStackTest {
   @FullTier
   @DisplayName("without Pekko's typed cluster, the error names it, and the include for one JVM")
   void missingCluster(String missing) {
-    assertThatThrownBy(
-            () ->
-                IsolatedClassPath.run(ClusterNode.class, jar -> !jar.contains(missing), List.of()))
+    assertThatThrownBy(() ->
+            IsolatedClassPath.run(ClusterNode.class, jar -> !jar.contains(missing), List.of()))
         .hasMessageContainingAll("pekko-cluster-typed_2.13", "pekko-raft-persistence");
   }
 

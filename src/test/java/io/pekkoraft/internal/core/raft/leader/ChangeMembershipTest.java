@@ -489,10 +489,9 @@ class ChangeMembershipTest {
     @DisplayName("stops if its initial configuration differs from that of its leader")
     void stopsWithOtherFounders() {
       var follower = given().in(Configuration.of(List.of(P1, P4))).follower();
-      assertThatThrownBy(
-              () ->
-                  follower.receives(
-                      append(1, P2, at(term(0), index(0)), entry(1, withIncarnations(FOUNDERS)))))
+      assertThatThrownBy(() ->
+              follower.receives(
+                  append(1, P2, at(term(0), index(0)), entry(1, withIncarnations(FOUNDERS)))))
           .isInstanceOf(SafetyViolation.class);
     }
 

@@ -122,12 +122,11 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       assertThat(chunksSentToP2(leader))
           .singleElement()
-          .satisfies(
-              chunk -> {
-                assertThat(chunk.meta()).isEqualTo(SNAPSHOT);
-                assertThat(chunk.content().size()).isZero();
-                assertThat(chunk.transfer()).isEqualTo(transfer(1));
-              });
+          .satisfies(chunk -> {
+            assertThat(chunk.meta()).isEqualTo(SNAPSHOT);
+            assertThat(chunk.content().size()).isZero();
+            assertThat(chunk.transfer()).isEqualTo(transfer(1));
+          });
       assertThat(progressOfP2(leader).state()).isEqualTo(State.SNAPSHOT);
     }
 
@@ -169,11 +168,10 @@ class LeaderSnapshotsTest {
       leader.heartbeats();
       assertThat(leader.sentTo(P2, AppendEntries.class))
           .isNotEmpty()
-          .allSatisfy(
-              message -> {
-                assertThat(message.entries().isEmpty()).isTrue();
-                assertThat(message.previous().index().isAtLeast(index(5))).isTrue();
-              });
+          .allSatisfy(message -> {
+            assertThat(message.entries().isEmpty()).isTrue();
+            assertThat(message.previous().index().isAtLeast(index(5))).isTrue();
+          });
       assertThat(leader.sentTo(P3, AppendEntries.class))
           .anyMatch(message -> !message.entries().isEmpty());
     }
@@ -242,11 +240,10 @@ class LeaderSnapshotsTest {
       assertThat(progressOfP2(leader).state()).isEqualTo(State.PROBE);
       assertThat(leader.sentTo(P2, AppendEntries.class))
           .singleElement()
-          .satisfies(
-              message -> {
-                assertThat(message.previous()).isEqualTo(at(term(1), index(5)));
-                assertThat(message.entries().size()).isEqualTo(1);
-              });
+          .satisfies(message -> {
+            assertThat(message.previous()).isEqualTo(at(term(1), index(5)));
+            assertThat(message.entries().size()).isEqualTo(1);
+          });
     }
 
     @Test
@@ -321,11 +318,10 @@ class LeaderSnapshotsTest {
       assertThat(leader.drainSnapshotReads(Read.class)).isEmpty();
       assertThat(chunksSentToP2(leader))
           .singleElement()
-          .satisfies(
-              chunk -> {
-                assertThat(chunk.meta()).isEqualTo(newest);
-                assertThat(chunk.transfer()).isEqualTo(transfer(2));
-              });
+          .satisfies(chunk -> {
+            assertThat(chunk.meta()).isEqualTo(newest);
+            assertThat(chunk.transfer()).isEqualTo(transfer(2));
+          });
     }
   }
 

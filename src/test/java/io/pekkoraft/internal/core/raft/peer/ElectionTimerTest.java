@@ -198,20 +198,19 @@ class ElectionTimerTest {
       AtomicLong now, Supplier<ElectionTimeout> timeout, Consumer<ElectionTimer> steps) {
     var kit =
         BehaviorTestKit.<RaftMessage>create(
-            Behaviors.withTimers(
-                timers -> {
-                  steps.accept(
-                      new ElectionTimer(
-                          new ElectionAlarm(
-                              TestInbox.<RaftMessage>create().getRef(),
-                              timers,
-                              new MailboxClock(now::get, Duration.ZERO),
-                              () -> timeout.get().min()),
-                          new Random(1),
-                          timeout,
-                          () -> 0));
-                  return Behaviors.empty();
-                }));
+            Behaviors.withTimers(timers -> {
+              steps.accept(
+                  new ElectionTimer(
+                      new ElectionAlarm(
+                          TestInbox.<RaftMessage>create().getRef(),
+                          timers,
+                          new MailboxClock(now::get, Duration.ZERO),
+                          () -> timeout.get().min()),
+                      new Random(1),
+                      timeout,
+                      () -> 0));
+              return Behaviors.empty();
+            }));
     return kit.getAllEffects().stream()
         .filter(TimerScheduled.class::isInstance)
         .map(effect -> ((TimerScheduled<?>) effect).duration())

@@ -84,11 +84,10 @@ class LogContextTest {
         .allMatch(line -> "p1".equals(line.getMDCPropertyMap().get("peer")))
         .filteredOn(line -> line.getFormattedMessage().contains(" is LEADER"))
         .isNotEmpty()
-        .allSatisfy(
-            line ->
-                assertThat(line.getMDCPropertyMap())
-                    .containsEntry("role", "LEADER")
-                    .containsEntry("term", "1"));
+        .allSatisfy(line ->
+            assertThat(line.getMDCPropertyMap())
+                .containsEntry("role", "LEADER")
+                .containsEntry("term", "1"));
   }
 
   @Test
@@ -117,11 +116,10 @@ class LogContextTest {
             kit -> {
               var peers = PeerId.setOf("p1");
               kit.spawn(
-                  Behaviors.<ClientMessage>setup(
-                      context -> {
-                        context.getLog().debug("The first use of the logger gives it a name.");
-                        return Raft.create("named", PeerId.of("p1"), peers, SumMachine::new);
-                      }));
+                  Behaviors.<ClientMessage>setup(context -> {
+                    context.getLog().debug("The first use of the logger gives it a name.");
+                    return Raft.create("named", PeerId.of("p1"), peers, SumMachine::new);
+                  }));
               await(RaftGroup.of(kit.system(), "named", peers).propose(new Add(1)));
             });
     assertThat(lines)

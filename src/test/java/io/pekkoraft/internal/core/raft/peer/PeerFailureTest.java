@@ -67,12 +67,11 @@ class PeerFailureTest {
       String group, Supplier<? extends StateMachine<?>> machine) {
     var peer = kit.spawn(Raft.create(group, P1, PeerId.setOf("p1"), machine));
     var status = kit.<RaftStatus>createTestProbe();
-    status.awaitAssert(
-        () -> {
-          peer.tell(new GetStatus(status.getRef()));
-          assertThat(status.receiveMessage().lastApplied().value()).isPositive();
-          return true;
-        });
+    status.awaitAssert(() -> {
+      peer.tell(new GetStatus(status.getRef()));
+      assertThat(status.receiveMessage().lastApplied().value()).isPositive();
+      return true;
+    });
     return peer;
   }
 
@@ -265,10 +264,9 @@ class PeerFailureTest {
                     "pekko-raft.wal.journal-plugin-id = pekko.persistence.journal.inmem")
                 .withFallback(ConfigFactory.load()));
     try {
-      assertThatThrownBy(
-              () ->
-                  RaftGroup.spawn(
-                      kitWithDefaultFilter.system(), "g", PeerId.setOf("p1"), SumMachine::new))
+      assertThatThrownBy(() ->
+              RaftGroup.spawn(
+                  kitWithDefaultFilter.system(), "g", PeerId.setOf("p1"), SumMachine::new))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("replay-filter.mode")
           .hasMessageContaining("fail");

@@ -113,11 +113,10 @@ class MemoryBudgetTest {
       stuck.finishedFreeing();
       small.stream()
           .filter(MemoryBudget.Account::isAskedToFreeMemory)
-          .forEach(
-              account -> {
-                account.setUsedBytes(0);
-                account.finishedFreeing();
-              });
+          .forEach(account -> {
+            account.setUsedBytes(0);
+            account.finishedFreeing();
+          });
       assertThat(budget.used()).isLessThan(budget.max());
     }
   }

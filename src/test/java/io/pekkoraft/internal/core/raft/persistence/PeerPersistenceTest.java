@@ -102,14 +102,13 @@ class PeerPersistenceTest {
     var raftPersistence = new PeerPersistence(persistenceId, journalPluginId, keepBytes);
     parent =
         kit.spawn(
-            Behaviors.setup(
-                context -> {
-                  spawned.complete(
-                      raftPersistence
-                          .factory(() -> journalLoss)
-                          .spawn(context, peer.getRef(), "pekko-raft.dispatcher"));
-                  return Behaviors.empty();
-                }));
+            Behaviors.setup(context -> {
+              spawned.complete(
+                  raftPersistence
+                      .factory(() -> journalLoss)
+                      .spawn(context, peer.getRef(), "pekko-raft.dispatcher"));
+              return Behaviors.empty();
+            }));
     persistence = spawned.join();
   }
 
@@ -281,11 +280,10 @@ class PeerPersistenceTest {
   }
 
   private void awaitEventsInJournal(int events) {
-    peer.awaitAssert(
-        () -> {
-          assertThat(journal.persistedInStorage(persistenceId)).hasSize(events);
-          return null;
-        });
+    peer.awaitAssert(() -> {
+      assertThat(journal.persistedInStorage(persistenceId)).hasSize(events);
+      return null;
+    });
   }
 
   @Test

@@ -104,9 +104,8 @@ class SharedBudgetTest {
       for (var round = 0; round < ROUNDS; round++) {
         var replies = new ArrayList<CompletableFuture<Long>>();
         for (var i = 0; i < IN_FLIGHT; i++) {
-          clients.forEach(
-              client ->
-                  replies.add(client.propose(new AddLength(LARGE_TEXT)).toCompletableFuture()));
+          clients.forEach(client ->
+              replies.add(client.propose(new AddLength(LARGE_TEXT)).toCompletableFuture()));
         }
         for (var reply : replies) {
           await(reply);

@@ -16,10 +16,9 @@ import org.junit.jupiter.api.Test;
 class PeerMessageTest {
   private static void assertRejected(LogEntry entry, String reason) {
     var entries = EntryBatch.of(entry);
-    assertThatThrownBy(
-            () ->
-                new AppendEntries(
-                    PeerId.of("p1"), Term.of(1), LogPosition.ORIGIN, entries, LogIndex.ZERO, 0, 0))
+    assertThatThrownBy(() ->
+            new AppendEntries(
+                PeerId.of("p1"), Term.of(1), LogPosition.ORIGIN, entries, LogIndex.ZERO, 0, 0))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(reason);
   }

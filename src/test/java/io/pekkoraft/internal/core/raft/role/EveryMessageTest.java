@@ -232,20 +232,19 @@ class EveryMessageTest {
     assertThat(catchThrowable(() -> peer.kit().run(new SelfMessage.Stored(99))))
         .isInstanceOf(IllegalStateException.class);
     assertThat(
-            catchThrowable(
-                () ->
-                    peer.kit()
-                        .run(
-                            new SelfMessage.Recovered(
-                                TERM,
-                                Optional.empty(),
-                                0,
-                                Optional.empty(),
-                                LogPosition.ORIGIN,
-                                new EntryList(),
-                                Optional.empty(),
-                                true,
-                                0))))
+            catchThrowable(() ->
+                peer.kit()
+                    .run(
+                        new SelfMessage.Recovered(
+                            TERM,
+                            Optional.empty(),
+                            0,
+                            Optional.empty(),
+                            LogPosition.ORIGIN,
+                            new EntryList(),
+                            Optional.empty(),
+                            true,
+                            0))))
         .isInstanceOf(IllegalStateException.class);
   }
 }

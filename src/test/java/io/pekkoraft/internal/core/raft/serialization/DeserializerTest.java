@@ -63,10 +63,9 @@ class DeserializerTest {
 
     private final transient boolean isCreatedByPekko =
         StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames.anyMatch(
-                        frame -> frame.getClassName().equals(JacksonSerializer.class.getName())));
+            .walk(frames ->
+                frames.anyMatch(
+                    frame -> frame.getClassName().equals(JacksonSerializer.class.getName())));
   }
 
   public static final class ToCents extends JacksonMigration {
@@ -141,9 +140,8 @@ class DeserializerTest {
   void failsAsPekkoDoes() {
     var manifest = Text.class.getName();
     var expected =
-        catchThrowable(
-            () ->
-                serialization.deserialize("{".getBytes(UTF_8), json.identifier(), manifest).get());
+        catchThrowable(() ->
+            serialization.deserialize("{".getBytes(UTF_8), json.identifier(), manifest).get());
     roundTrip(new Text("a"));
 
     assertThatThrownBy(() -> read("{", manifest))

@@ -112,14 +112,13 @@ public final class LargeSnapshotProcess {
 
   private void countElections(ActorSystem<?> system) {
     Behavior<RaftEvent> listener =
-        Behaviors.receiveMessage(
-            event -> {
-              if (event instanceof RaftEvent.RoleChanged changed
-                  && changed.role() == RaftStatus.Role.LEADER) {
-                elections.incrementAndGet();
-              }
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(event -> {
+          if (event instanceof RaftEvent.RoleChanged changed
+              && changed.role() == RaftStatus.Role.LEADER) {
+            elections.incrementAndGet();
+          }
+          return Behaviors.same();
+        });
     var ref = system.systemActorOf(listener, "listener", Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, ref));
   }

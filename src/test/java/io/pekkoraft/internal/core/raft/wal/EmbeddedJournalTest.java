@@ -275,11 +275,10 @@ class EmbeddedJournalTest {
     probe = testKit.createTestProbe();
     var other =
         testKit.spawn(
-            Behaviors.<String>receiveMessage(
-                message -> {
-                  probe.ref().tell(message);
-                  return Behaviors.same();
-                }),
+            Behaviors.<String>receiveMessage(message -> {
+              probe.ref().tell(message);
+              return Behaviors.same();
+            }),
             DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
     var list = testKit.spawn(WordList.of("list", probe.ref()));
     probe.expectMessage("recovered []");

@@ -172,11 +172,10 @@ class GroupCommitTest {
   void noThreadDuringClose() {
     var blocking = new BlockingWrite();
     commits =
-        withoutThreads(
-            () -> {
-              new Thread(commits::close).start();
-              blocking.awaitReached();
-            });
+        withoutThreads(() -> {
+          new Thread(commits::close).start();
+          blocking.awaitReached();
+        });
 
     var written = commits.commit(blocking, 1);
     blocking.release();

@@ -113,11 +113,10 @@ class JournalDamageTest {
     interruptions.add(bytes -> Arrays.copyOf(bytes, start + 3));
     for (int from = start; from < end; from += PAGE_BYTES) {
       int zerosStart = from;
-      interruptions.add(
-          bytes -> {
-            Arrays.fill(bytes, zerosStart, Math.min(zerosStart + PAGE_BYTES, end), (byte) 0);
-            return bytes;
-          });
+      interruptions.add(bytes -> {
+        Arrays.fill(bytes, zerosStart, Math.min(zerosStart + PAGE_BYTES, end), (byte) 0);
+        return bytes;
+      });
     }
     for (UnaryOperator<byte[]> interruption : interruptions) {
       Path copy = copyWith(file, interruption);

@@ -122,11 +122,10 @@ final class ModelDisk {
 
   void rename(String from, String to) throws IOException {
     var file = file(from);
-    change(
-        entries -> {
-          entries.values().remove(file);
-          entries.put(to, file);
-        });
+    change(entries -> {
+      entries.values().remove(file);
+      entries.put(to, file);
+    });
   }
 
   private void change(Consumer<Map<String, File>> change) throws IOException {

@@ -147,12 +147,11 @@ class ReopeningWalTest {
     // The third opening ends before the operation begins to wait for it, so the operation runs on
     // the caller's thread. A write fails on that thread if no thread can be started for its commit.
     readers.set(Runnable::run);
-    reopening.use(
-        wal -> {
-          readers.set(tasks::add);
-          onFailure.get().accept(failure);
-          return CompletableFuture.failedFuture(failure);
-        });
+    reopening.use(wal -> {
+      readers.set(tasks::add);
+      onFailure.get().accept(failure);
+      return CompletableFuture.failedFuture(failure);
+    });
     tasks.remove().run();
 
     await(append(1));

@@ -56,11 +56,10 @@ class StalledDiskTest {
               new EventStream.Subscribe<>(
                   RaftEvent.class,
                   kit.spawn(
-                      Behaviors.receiveMessage(
-                          event -> {
-                            events.add(event);
-                            return Behaviors.same();
-                          }))));
+                      Behaviors.receiveMessage(event -> {
+                        events.add(event);
+                        return Behaviors.same();
+                      }))));
 
       StallingMetrics.beginStall();
       var proposals = groups.stream().map(group -> group.propose(new Add(2))).toList();

@@ -228,10 +228,9 @@ class NodeTransportFaultsTest {
         new ConnectedNodes("pekko-raft.node.unreachable-after = 10s", "p1", "p2")) {
       var observer = RaftNode.get(freshNodes.system("p1"));
       var events = new LinkedBlockingQueue<NodeEvent>();
-      observer.subscribe(
-          event -> {
-            throw new IllegalStateException("test failure");
-          });
+      observer.subscribe(event -> {
+        throw new IllegalStateException("test failure");
+      });
       observer.subscribe(events::add);
       var locator = PeerLocator.of(freshNodes.addresses());
       var failures = new AtomicInteger();

@@ -279,15 +279,14 @@ class RaftNodeTest {
     var isBlocked = new CountDownLatch(1);
     system
         .executionContext()
-        .execute(
-            () -> {
-              isBlocked.countDown();
-              try {
-                release.await();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        .execute(() -> {
+          isBlocked.countDown();
+          try {
+            release.await();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
     assertThat(isBlocked.await(10, TimeUnit.SECONDS))
         .as("the thread is blocked within 10 s")
         .isTrue();

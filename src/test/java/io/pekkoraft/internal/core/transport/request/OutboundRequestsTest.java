@@ -134,11 +134,10 @@ class OutboundRequestsTest {
   void immediateTimeoutRemovesRequest() {
     var timers = new ManualScheduler();
     var outboundRequests =
-        outboundRequests(
-            (delay, task) -> {
-              task.run();
-              return timers.scheduleOnce(delay, task);
-            });
+        outboundRequests((delay, task) -> {
+          task.run();
+          return timers.scheduleOnce(delay, task);
+        });
     assertThat(failureOf(propose(outboundRequests))).isInstanceOf(TimeoutException.class);
     assertThat(outboundRequests.size()).isZero();
     assertThat(timers.all()).hasSize(1).allMatch(ManualScheduler.Timer::isCancelled);
@@ -150,11 +149,10 @@ class OutboundRequestsTest {
     var timers = new ManualScheduler();
     var requests = new OutboundRequests[1];
     requests[0] =
-        outboundRequests(
-            (delay, task) -> {
-              deliverReply(requests[0], 1, format.writeReply(StatusReply.success("y")));
-              return timers.scheduleOnce(delay, task);
-            });
+        outboundRequests((delay, task) -> {
+          deliverReply(requests[0], 1, format.writeReply(StatusReply.success("y")));
+          return timers.scheduleOnce(delay, task);
+        });
     var reply = propose(requests[0]);
     assertThat(((StatusReply<?>) reply.get()).getValue()).isEqualTo("y");
     assertThat(requests[0].size()).isZero();

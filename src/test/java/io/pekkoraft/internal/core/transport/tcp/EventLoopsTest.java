@@ -39,11 +39,10 @@ class EventLoopsTest {
   private static Thread threadOf(ActorSystem<?> system, String actorName) {
     var probe = TestProbe.<Thread>create(system);
     system.systemActorOf(
-        Behaviors.setup(
-            context -> {
-              probe.ref().tell(Thread.currentThread());
-              return Behaviors.empty();
-            }),
+        Behaviors.setup(context -> {
+          probe.ref().tell(Thread.currentThread());
+          return Behaviors.empty();
+        }),
         actorName,
         RaftDispatchers.PEERS);
     return probe.receiveMessage();

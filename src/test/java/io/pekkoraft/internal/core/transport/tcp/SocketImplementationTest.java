@@ -82,12 +82,11 @@ class SocketImplementationTest {
       try {
         var tasks = new AtomicInteger();
         var timer =
-            loops.submit(
-                () -> {
-                  var nextRound = loops.schedule(tasks::get, 0, TimeUnit.SECONDS);
-                  workUntil(nextRound, loops, tasks);
-                  return nextRound;
-                });
+            loops.submit(() -> {
+              var nextRound = loops.schedule(tasks::get, 0, TimeUnit.SECONDS);
+              workUntil(nextRound, loops, tasks);
+              return nextRound;
+            });
         return timer.get().get().toString();
       } finally {
         loops.shutdownGracefully(0, 60, TimeUnit.SECONDS).sync();

@@ -122,23 +122,22 @@ class NodeTlsTest {
   void obeysProviderFromSetup(boolean asServer) throws Exception {
     var refusals = new AtomicInteger();
     var setup =
-        SSLEngineProviderSetup.create(
-            system ->
-                new ConfigSSLEngineProvider(system) {
-                  @Override
-                  public Option<Throwable> verifyServerSession(String host, SSLSession session) {
-                    return asServer ? refuse() : Option.empty();
-                  }
+        SSLEngineProviderSetup.create(system ->
+            new ConfigSSLEngineProvider(system) {
+              @Override
+              public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+                return asServer ? refuse() : Option.empty();
+              }
 
-                  @Override
-                  public Option<Throwable> verifyClientSession(String host, SSLSession session) {
-                    return asServer ? Option.empty() : refuse();
-                  }
+              @Override
+              public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+                return asServer ? Option.empty() : refuse();
+              }
 
-                  private Option<Throwable> refuse() {
-                    return Option.apply(new SSLException("Refusal " + refusals.incrementAndGet()));
-                  }
-                });
+              private Option<Throwable> refuse() {
+                return Option.apply(new SSLException("Refusal " + refusals.incrementAndGet()));
+              }
+            });
     var node = start(ActorSystemSetup.create(setup), keyStore("n1"));
     var other = start(keyStore("n1"));
     introduce(node, other);
@@ -315,10 +314,8 @@ class NodeTlsTest {
   private void assertRefused(RaftNode client, RaftNode server) throws Exception {
     var before = server.counters().malformed();
     introduce(client, server);
-    awaitUntil(
-        () ->
-            server.counters().malformed() >= before + 3
-                || client.uidOf(server.address()).isPresent());
+    awaitUntil(() ->
+        server.counters().malformed() >= before + 3 || client.uidOf(server.address()).isPresent());
     assertThat(client.uidOf(server.address())).isEmpty();
   }
 

@@ -47,11 +47,9 @@ class TlsSettingsTest {
   @Test
   @DisplayName("settings that name a file that does not exist are rejected")
   void missingFile() {
-    assertThatThrownBy(
-            () ->
-                TlsSettings.of(
-                    configWith(
-                        "pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
+    assertThatThrownBy(() ->
+            TlsSettings.of(
+                configWith("pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.tls.certificate");
   }

@@ -353,10 +353,9 @@ class ConsoleBrowserTest {
             ProjectionId.of("mail", "0-1023"),
             source,
             () ->
-                Handler.fromFunction(
-                    envelope ->
-                        CompletableFuture.failedStage(
-                            new IllegalStateException("<b>ann</b> is unknown"))));
+                Handler.fromFunction(envelope ->
+                    CompletableFuture.failedStage(
+                        new IllegalStateException("<b>ann</b> is unknown"))));
     n4.systemActorOf(ProjectionBehavior.create(view), "view", Props.empty());
     n4.systemActorOf(ProjectionBehavior.create(mail), "mail", Props.empty());
     browser.run("sessionStorage.setItem('pekko-raft-token', '" + TOKEN + "')");

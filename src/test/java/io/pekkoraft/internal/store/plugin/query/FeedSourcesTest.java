@@ -136,12 +136,11 @@ class FeedSourcesTest {
             "another cluster",
             Offset.sequence(Long.MAX_VALUE),
             "newer than the backup")
-        .forEach(
-            (offset, reason) ->
-                assertThatThrownBy(() -> all(read(EVENTS, offset, Mode.LIVE).take(1)))
-                    .cause()
-                    .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContainingAll(reason, "Clear the offset"));
+        .forEach((offset, reason) ->
+            assertThatThrownBy(() -> all(read(EVENTS, offset, Mode.LIVE).take(1)))
+                .cause()
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll(reason, "Clear the offset"));
   }
 
   @ParameterizedTest
@@ -200,11 +199,10 @@ class FeedSourcesTest {
     write(500, 1, 1);
     var query =
         read(EVENTS, Offset.noOffset(), Mode.CURRENT)
-            .map(
-                element -> {
-                  store.write(append(element.entry().persistenceId(), 2, 2));
-                  return element.value();
-                });
+            .map(element -> {
+              store.write(append(element.entry().persistenceId(), 2, 2));
+              return element.value();
+            });
 
     assertThat(all(query)).hasSize(500);
   }
@@ -223,11 +221,10 @@ class FeedSourcesTest {
     var query =
         entries
             .from(new Feed(Kind.STATES_BY_TAG, "t"), Offset.noOffset(), false)
-            .map(
-                entry -> {
-                  rewrite.run();
-                  return entry.persistenceId();
-                });
+            .map(entry -> {
+              rewrite.run();
+              return entry.persistenceId();
+            });
 
     assertThat(all(query.take(100))).containsExactlyInAnyOrderElementsOf(ids);
   }

@@ -143,10 +143,8 @@ public final class ConsistencyCheck implements PeerFeature {
   Optional<StateDigestReply> completed(SnapshotProgress.Digested result) {
     digesting = false;
     return result.digest().stream()
-        .mapToObj(
-            digest ->
-                new StateDigestReply(
-                    state.id(), state.term(), result.index(), digest + timersDigest))
+        .mapToObj(digest ->
+            new StateDigestReply(state.id(), state.term(), result.index(), digest + timersDigest))
         .findAny();
   }
 

@@ -131,14 +131,13 @@ public final class FullDisks implements PeerFeature {
   private void update() {
     context
         .diskState()
-        .ifPresent(
-            disk -> {
-              var blocking = blockingWrites();
-              disk.refuseWrites(blocking);
-              replicator
-                  .followers()
-                  .pauseOnly(blocking.isEmpty() ? remainingHeartbeats.keySet() : Set.of());
-            });
+        .ifPresent(disk -> {
+          var blocking = blockingWrites();
+          disk.refuseWrites(blocking);
+          replicator
+              .followers()
+              .pauseOnly(blocking.isEmpty() ? remainingHeartbeats.keySet() : Set.of());
+        });
   }
 
   @Override

@@ -62,9 +62,7 @@ final class ReportedVersions {
    */
   private Optional<Report> reportOf(PeerId follower) {
     return Optional.ofNullable(reports.get(follower))
-        .filter(
-            report ->
-                followers.contains(follower)
-                    && !followers.isOutdatedRound(follower, report.round()));
+        .filter(report ->
+            followers.contains(follower) && !followers.isOutdatedRound(follower, report.round()));
   }
 }

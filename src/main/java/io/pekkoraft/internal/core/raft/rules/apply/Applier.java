@@ -514,10 +514,9 @@ public final class Applier<State> {
    */
   public Object answer(Query<?> query) {
     try {
-      return ApplicationCode.call(
-          () ->
-              Objects.requireNonNull(
-                  queryHandler.answer(state, query), "The query handler must not return null."));
+      return ApplicationCode.call(() ->
+          Objects.requireNonNull(
+              queryHandler.answer(state, query), "The query handler must not return null."));
     } catch (ApplicationFailure e) {
       // Return every kind of failure to the client. The states cannot diverge, because a query
       // changes nothing and runs only on this peer.

@@ -232,9 +232,8 @@ public final class PeerDiagnosis {
     var answering = new TreeSet<>(configuration().allVoters());
     answering.removeAll(silent.keySet());
     if (configuration().isQuorum(answering)) {
-      silent.forEach(
-          (peer, time) ->
-              addOfFollower(peer, Kind.FOLLOWER_SILENT, "has not replied for " + ms(time)));
+      silent.forEach((peer, time) ->
+          addOfFollower(peer, Kind.FOLLOWER_SILENT, "has not replied for " + ms(time)));
     } else {
       add(
           Kind.NO_QUORUM,

@@ -79,13 +79,12 @@ public final class TimerTable implements Iterable<Timer> {
   /** Returns a table without the timer of the given name, or this table if it has no such timer. */
   public TimerTable without(String name) {
     return named(name)
-        .map(
-            timer ->
-                new TimerTable(
-                    byName.removed(name),
-                    byDeadline.removed(timer),
-                    bytes - timer.size(),
-                    digest - timer.digest()))
+        .map(timer ->
+            new TimerTable(
+                byName.removed(name),
+                byDeadline.removed(timer),
+                bytes - timer.size(),
+                digest - timer.digest()))
         .orElse(this);
   }
 

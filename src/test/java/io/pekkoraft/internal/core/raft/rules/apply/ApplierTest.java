@@ -160,13 +160,10 @@ class ApplierTest {
     assertThat(applyAll(log)).isFalse();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(1));
     assertThat(applier.failedEntry())
-        .hasValueSatisfying(
-            failed -> {
-              assertThat(failed.index()).isEqualTo(LogIndex.of(2));
-              assertThat(failed.reason())
-                  .contains("can't be deserialized")
-                  .contains("no such class");
-            });
+        .hasValueSatisfying(failed -> {
+          assertThat(failed.index()).isEqualTo(LogIndex.of(2));
+          assertThat(failed.reason()).contains("can't be deserialized").contains("no such class");
+        });
   }
 
   @Test

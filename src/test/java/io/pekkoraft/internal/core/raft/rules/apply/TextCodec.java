@@ -24,14 +24,13 @@ public final class TextCodec implements CommandCodec {
 
   @Override
   public Bytes encode(Object value) {
-    return ApplicationCode.call(
-        () -> {
-          var text = value instanceof Text command ? command.text() : RESULT + (String) value;
-          if (text.startsWith(RESULT) && text.endsWith("huge")) {
-            throw new OutOfMemoryError("on purpose");
-          }
-          return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
-        });
+    return ApplicationCode.call(() -> {
+      var text = value instanceof Text command ? command.text() : RESULT + (String) value;
+      if (text.startsWith(RESULT) && text.endsWith("huge")) {
+        throw new OutOfMemoryError("on purpose");
+      }
+      return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
+    });
   }
 
   @Override

@@ -256,13 +256,12 @@ class TimerApplierTest {
   private void assertRefused(String command, String message) {
     var before = applier.captureState(state -> state);
     var outcome =
-        run(
-            effect ->
-                effect
-                    .thenCancelTimer("first")
-                    .thenPublish("value")
-                    .thenStartTimer("x", Duration.ZERO, new Text("ring"))
-                    .thenStartTimer("y", Duration.ZERO, new Text(command)));
+        run(effect ->
+            effect
+                .thenCancelTimer("first")
+                .thenPublish("value")
+                .thenStartTimer("x", Duration.ZERO, new Text("ring"))
+                .thenStartTimer("y", Duration.ZERO, new Text(command)));
 
     assertThat(outcome.failure())
         .isInstanceOf(CommandFailed.class)

@@ -86,11 +86,10 @@ class PeerDiagnosisTest {
 
   private Explanation explain(Role role, Optional<PeerFacts.LeaderFacts> leaderFacts) {
     var followers = new TreeMap<PeerId, FollowerStatus>();
-    leaderFacts.ifPresent(
-        present -> {
-          followers.put(P2, p2Status);
-          followers.put(P3, follower(lastIndex, State.REPLICATE));
-        });
+    leaderFacts.ifPresent(present -> {
+      followers.put(P2, p2Status);
+      followers.put(P3, follower(lastIndex, State.REPLICATE));
+    });
     var status =
         RaftStatusValue.recovering(P1, "group")
             .withRole(role)

@@ -241,11 +241,9 @@ class EveryConfigurationTest {
         for (var number = 0; number < Math.pow(MATCH_INDEXES, peerCount); number++) {
           var stored = number;
           var matched =
-              joint.quorumMatch(
-                  peer ->
-                      LogIndex.of(
-                          digit(
-                              Integer.parseInt(peer.value().substring(1)), MATCH_INDEXES, stored)));
+              joint.quorumMatch(peer ->
+                  LogIndex.of(
+                      digit(Integer.parseInt(peer.value().substring(1)), MATCH_INDEXES, stored)));
           assertThat(matched.value())
               .as("%s, match indexes %s", joint, Integer.toString(stored, MATCH_INDEXES))
               .isEqualTo(highestOnAQuorum(joint, stored, peerCount));
