@@ -255,6 +255,18 @@ class RepairImpactTest {
   }
 
   @Test
+  @DisplayName("a missing event is also found behind more events than one inspection reads")
+  void gapInLongHistory() throws Exception {
+    append(ID);
+    for (var number = 3; number <= 42; number++) {
+      store.write(Append.imported(ID, List.of(TestEvents.event(number, "w", 1 << 20)), List.of()));
+    }
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(42, 1)));
+
+    assertThat(risks(preview(CleanupScope.ofId(Data.SNAPSHOTS, ID)))).contains("without event 2,");
+  }
+
+  @Test
   @DisplayName("an event that was read from one namespace does not replace its twin in another")
   void otherNamespace() throws Exception {
     append(ID);
