@@ -114,14 +114,7 @@ final class RepairImpact {
               + ".");
     }
     var kept = entity.newestSnapshot(from - 1);
-    // Look for a gap (a sequence number that has no event) in the range that the recovery would
-    // have to replay. The store reports a gap only if it finds an earlier event in the scanned
-    // range. Scan from sequence number 1, so that a gap directly after the remaining snapshot is
-    // detected too.
-    var gap =
-        store
-            .await(store.ask(new Inspect(entity.id(), new SequenceRange(1, newest.get()))))
-            .lastGap();
+    var gap = lastGap(entity.id(), kept.orElse(0L), newest.get());
     if (gap > kept.orElse(0L)) {
       return List.of(
           "After this change, the entity could not recover without event "
@@ -129,6 +122,38 @@ final class RepairImpact {
               + ", which is missing. This is harmless if the write of that event was rejected.");
     }
     return ofRecovering(entity, kept, entity.firstEvent());
+  }
+
+  /**
+   * Returns the last gap (a sequence number that has no event) up to {@code to}. If there is no gap
+   * above {@code after}, the result is at most {@code after}.
+   *
+   * <p>An inspection reads backward, and reports a gap only if it finds an earlier event in its
+   * range. The range therefore starts at 1, so that a gap directly after {@code after} is detected
+   * too. An inspection also stops at a size limit, so a long history needs several inspections.
+   */
+  private long lastGap(String id, long after, long to) {
+    var end = to;
+    var step = to;
+    while (end > after) {
+      var inspected = inspect(id, 1, end);
+      if (inspected.lastGap() > 0 || inspected.unreadTo() == 0) {
+        return inspected.lastGap();
+      }
+      // The inspection does not say at which sequence number it has stopped. Find a number of
+      // events that fits into the limit, which the inspection must therefore have passed.
+      step = Math.min(step, end);
+      while (step > 1 && inspect(id, end - step + 1, end).unreadTo() > 0) {
+        step /= 2;
+      }
+      end -= step;
+      step *= 2;
+    }
+    return 0;
+  }
+
+  private EntityInventory inspect(String id, long from, long to) {
+    return store.await(store.ask(new Inspect(id, new SequenceRange(from, to))));
   }
 
   /**
