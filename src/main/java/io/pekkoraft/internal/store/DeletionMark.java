@@ -14,10 +14,11 @@ package io.pekkoraft.internal.store;
  * mark, because some events of the entity may already have been processed.
  *
  * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
- *     queries for one tag or one entity type
+ *     queries for one tag or one entity type. A summarizing mark has a value derived from that hash
  * @param offset the highest offset among the events for which this mark stands
  * @param removedAt the offset of the write with which such an operation deleted the whole entity,
- *     or 0 if the events were deleted in another way
+ *     or 0 if the events were deleted in another way. It is also 0 in a mark that summarizes the
+ *     marks of such operations (see {@code RemovalMarks})
  */
 public record DeletionMark(int slice, int topic, long offset, long removedAt) {
   /**

@@ -456,7 +456,7 @@ public sealed interface EventRequest<R> {
    * snapshot may be larger than the size limit of a Raft command.
    *
    * @param requiredSequenceNr the sequence number that the entity's events must have reached, or 0
-   *     if the events may be stored in another journal
+   *     to skip this check, for example if the events may be stored in another journal
    */
   record SaveSnapshot(
       String persistenceId, SnapshotRecord snapshot, long requiredSequenceNr, long repairedAt)
@@ -510,9 +510,9 @@ public sealed interface EventRequest<R> {
 
   /**
    * Atomically deletes an entity's events, snapshots and durable state, and leaves a tombstone.
-   * Deleting an existing entity consumes one sequence number, so that an actor that still has the
-   * old state in memory fails with a {@link SequenceConflict} on its next write. The result is the
-   * new highest sequence number.
+   * Deleting an existing entity normally consumes one sequence number, so that an actor that still
+   * has the old state in memory fails with a {@link SequenceConflict} on its next write. The result
+   * is the new highest sequence number.
    *
    * <p>The deletion itself counts as a repair, unless {@code repairedAt} is {@link #UNFENCED} or
    * {@code keepsState} is true. Counting it as a repair prevents an actor that recovered before the

@@ -10,14 +10,15 @@ import java.util.Optional;
  * the result of an {@link EventRequest.Fetch}.
  *
  * @param readTo the offset up to which the feed has been read, and after which the next page
- *     starts. The group has no entry of the feed between the end of {@code entries} and this offset
+ *     starts. The group has no entry that the request selects between the end of {@code entries}
+ *     and this offset
  * @param end the offset of the group's last write at the time when the page was read
  * @param nextBytes the size of the next entry if the page ends because that entry has too many
  *     bytes to fit, and otherwise 0
  * @param hasGap true if an event that the reader needs may have been deleted and physically
  *     removed, so that the reader would miss it. Only events of the feed after the start of this
  *     page count. The event may belong to this page or to a later page. The flag is always false
- *     unless the reader is a projection
+ *     unless {@link EventRequest.Fetch#isForProjection} is true
  */
 public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes, boolean hasGap) {
   /**

@@ -101,8 +101,8 @@ public final class FeedRequests {
    * @param highest the highest sequence number of the entity
    * @param offset the offset of the event. If the event is not stored, this is the offset of the
    *     group's last write, which is an upper bound for the offset that a swept event had
-   * @param tags the tags of the event. The optional is empty if the event has been swept, or if its
-   *     sequence number was never used
+   * @param tags the tags of the event. The optional is empty if the event is not stored, for
+   *     example because it has been swept or its sequence number was never used
    * @param hasSweptEvents normally true if the store has swept any event of the entity
    */
   public record EventPlace(

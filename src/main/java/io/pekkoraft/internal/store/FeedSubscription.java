@@ -11,10 +11,10 @@ import java.util.Optional;
  * given offset. The watch is answered by the <em>writer</em>, the actor on the leader's node that
  * serves the group's requests.
  *
- * <p>Without subscriptions, the writer would answer the watch after every write, and the query
- * would need a second request to fetch its events. With a subscription, a query for the slices 0 to
- * 511 is not woken by an event in slice 700, and it can receive an event in slice 300 directly in
- * the reply.
+ * <p>Without subscriptions, the writer would answer the watch after every write to an entity, and
+ * the query would need a second request to fetch its events. With a subscription, a query for the
+ * slices 0 to 511 is not woken by an event in slice 700, and it can receive an event in slice 300
+ * directly in the reply.
  *
  * @param topic the hash of the feed's {@code FeedTopic}, which describes what the feed contains
  *     regardless of its slices, such as the events with the tag {@code orders}
@@ -34,7 +34,7 @@ public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<F
    * The part of the reply to a watch that concerns one subscription.
    *
    * @param hasChanged true if the feed may have new entries. It is false only if no write after the
-   *     watch's offset has added an entry to the feed
+   *     watch's offset, other than an import, has added an entry to the feed
    * @param page the result of the subscription's fetch request. If the page is absent although the
    *     feed has changed, the query must send its own fetch request
    */

@@ -28,17 +28,17 @@ import java.util.Optional;
  *     atomic write has its own offset, so that end may lie between two events of one write, and the
  *     query therefore reads on to the boundary. The value is valid only if the watermark has
  *     reached {@code atLeast}
- * @param topics the hashes of the tags, entity types and persistence ids that were written after
- *     {@link EventRequest.Watch#after}, so that only the affected queries need to fetch. The value
- *     is absent if the writer no longer remembers these writes. It is also absent if the watch
- *     waits only for writes to its subscribed feeds. Without the value, every query must assume
- *     that its feed has changed, unless {@code updates} shows otherwise
+ * @param topics the hashes of the topics, such as tags, entity types and persistence ids, that were
+ *     written after {@link EventRequest.Watch#after}, so that only the affected queries need to
+ *     fetch. The value is absent if the writer does not remember these writes. It is also absent if
+ *     the watch waits only for writes to its subscribed feeds. Without the value, every query must
+ *     assume that its feed has changed, unless {@code updates} shows otherwise
  * @param updates one update for each subscription of the watch, in the order of the subscriptions.
  *     An update tells whether the feed has changed, and may contain what was added to the feed. The
- *     list is empty if the watch did not ask to wait for the next write. It is also empty if the
- *     writer could not compare all writes above the offset {@code after} with the subscriptions,
- *     because it no longer remembered some of them. The queries with a subscription then use {@code
- *     topics} to decide whether to fetch, as the other queries do
+ *     list may be empty instead, for example if the watch did not ask to wait for the next write.
+ *     It is also empty if the writer could not compare all writes above the offset {@code after}
+ *     with the subscriptions, because it did not remember some of them. The queries with a
+ *     subscription then use {@code topics} to decide whether to fetch, as the other queries do
  */
 public record GroupProgress(
     long watermark,

@@ -21,8 +21,8 @@ import java.time.Duration;
  * <p>An event is <em>split</em> if an event adapter turns it into several events when it is read.
  *
  * <p>Offsets only define an order. Their microseconds may be arbitrarily far ahead of the actual
- * time of the write. Offsets below {@link #IMPORT_LIMIT} are <em>imported</em>: they were assigned
- * by another journal from which the data was migrated, and do not have this layout.
+ * time of the write. Offsets below {@link #IMPORT_LIMIT} are <em>imported</em>: they belong to data
+ * that was migrated from another journal, and do not have this layout.
  */
 public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
@@ -101,7 +101,7 @@ public final class Offsets {
   }
 
   /**
-   * Returns true if the offset was assigned by another journal, which is the case below {@link
+   * Returns true if the offset belongs to data from another journal, which is the case below {@link
    * #IMPORT_LIMIT}. It also returns true for 0, the position before all entries.
    */
   public static boolean isImported(long offset) {
@@ -154,9 +154,9 @@ public final class Offsets {
   /**
    * Returns true if a write of the given persistence id may keep this offset when a migration
    * copies the write. Two kinds of offsets qualify. The first is a positive offset below {@link
-   * #IMPORT_LIMIT}, which comes from another journal. The second is a higher offset, which comes
-   * from the export of an event store. It must have the layout of a stored offset, and contain the
-   * slice of the id. {@link #isImported} is true only for the first kind.
+   * #IMPORT_LIMIT}, which belongs to data from another journal. The second is a higher offset,
+   * which comes from the export of an event store. It must have the layout of a stored offset, and
+   * contain the slice of the id. {@link #isImported} is true only for the first kind.
    */
   public static boolean isImportable(long offset, String persistenceId) {
     return offset >= 1 && offset == inSlice(offset, Slices.sliceOf(persistenceId));

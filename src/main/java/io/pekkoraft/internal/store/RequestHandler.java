@@ -48,11 +48,11 @@ import java.util.List;
  * request in the family. The visitors for the fourth family, {@link ProjectionRequest}, are in
  * {@code ProjectionRequestHandler}, because projections are built on top of the store.
  *
- * <p>The visitor pattern is used because Java 17 cannot check that a chain of {@code instanceof}
- * tests covers a sealed type, but it does check that these interfaces are fully implemented. To add
- * a kind of request to one of the three families, declare its record and follow the compiler
- * errors: the record needs a method here, and the family's handler needs an implementation of that
- * method. Then add the kind to {@code RequestFormat}, whose test fails until you do.
+ * <p>With the visitor pattern, the compiler checks that a handler covers every kind of request in
+ * its family. To add a kind of request to one of the three families, declare its record and follow
+ * the compiler errors: the record needs a method here, and the family's handler needs an
+ * implementation of that method. Then add the kind to {@code RequestFormat}, whose test fails until
+ * you do.
  *
  * @param <T> the type of the result that the handler produces for a request
  */

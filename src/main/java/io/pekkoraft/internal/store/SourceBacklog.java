@@ -36,9 +36,9 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
    * @param timestamp the time at which the first of these entries was written, in milliseconds
    *     since 1970. It is 0 if the time is unknown, or if the search gave up before it found an
    *     entry
-   * @param lastOffset the offset of the last of these entries up to the target, or a lower offset
-   *     if the search gave up. The position is behind at least until it reaches this offset, unless
-   *     the entries are deleted in the meantime
+   * @param lastOffset the offset of the last of these entries up to the target (see {@link
+   *     SourceBacklog#targetOf}), or a lower offset if the search gave up. The position is behind
+   *     at least until it reaches this offset, unless the entries are deleted in the meantime
    */
   public record Waiting(Position position, long timestamp, long lastOffset) {}
 

@@ -9,7 +9,8 @@ import java.util.Optional;
  * @param timestamp the time of the write, in milliseconds since 1970. In a request, 0 means that
  *     the store fills in the time
  * @param writeId normally identifies the write, so that the store can distinguish a retry from a
- *     different write of the same revision. The upper 32 bits identify the actor system that writes
+ *     different write of the same revision. If the durable state plugin writes, the upper 32 bits
+ *     identify the instance of that plugin
  * @param payload the serialized state, or empty if this revision deleted the state
  * @param tag the tag of the state, or an empty string if it has no tag. A deletion keeps the tag of
  *     the deleted state
@@ -18,9 +19,9 @@ public record StateRecord(
     long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {
   /**
    * The write id of an administrative write, such as a deletion by a cleanup tool. Normally, the
-   * store lets an actor system overwrite its own deletion with a state that has the same revision,
-   * because Pekko can reuse the revision of a deletion for the next command. A deletion that has
-   * this write id cannot be overwritten in that way.
+   * store lets an instance of the durable state plugin overwrite its own deletion with a state that
+   * has the same revision, because Pekko can reuse the revision of a deletion for the next command.
+   * A deletion that has this write id cannot be overwritten in that way.
    */
   public static final long ADMIN_WRITE_ID = 0;
 

@@ -59,9 +59,10 @@ final class EntityCommands {
   }
 
   /**
-   * Formats a payload for display. A payload that has a JSON form is shown as the simple class name
-   * followed by the JSON, and one that has a text form as that text. For any other payload, the
-   * result contains the manifest, the size, and the reason why the payload cannot be shown.
+   * Formats a payload for display. A payload that has a JSON form is shown as the last part of its
+   * manifest (usually the simple class name) followed by the JSON, and one that has a text form as
+   * that text. For any other payload, the result contains the manifest, the size, and the reason
+   * why the payload cannot be shown.
    */
   static String text(ShownPayload payload) {
     var size = ClusterCommands.bytes(payload.size());
@@ -142,8 +143,9 @@ final class EntityCommands {
     }
 
     /**
-     * Prints an event, snapshot or durable state on one line. If text is printed to a terminal,
-     * column headings precede the first item.
+     * Prints an event, snapshot or durable state on one line. Without {@code --json}, column
+     * headings precede the first item if standard input and output are both connected to a
+     * terminal.
      */
     final void printItem(Item item, boolean withId) {
       if (printed == 0 && StandardOutput.isTerminal() && !ctl.isJson()) {

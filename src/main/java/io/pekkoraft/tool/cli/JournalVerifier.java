@@ -28,7 +28,7 @@ final class JournalVerifier {
   /**
    * A summary of the state that a peer would recover from the journal.
    *
-   * @param snapshot the snapshot that the peer would load, or empty if the log was never compacted
+   * @param snapshot the snapshot that the peer would load, or empty if the peer has no snapshot
    * @param base the position before the first entry of the log
    * @param last the position of the last entry, or {@code base} if the log has no entries
    * @param isComplete false if the journal has recorded that the peer may have lost writes, and the

@@ -358,8 +358,8 @@ final class PlacementCommands {
     }
 
     /**
-     * Returns the number of replicas that are left on the node. The result is at least 1 until the
-     * node can be stopped.
+     * Returns the number of replicas that are left on the node, ignoring lost data directories. The
+     * result is at least 1 until the node can be stopped.
      */
     private int replicasLeft(PlacementStatus placement) {
       return placement.dataDirs().stream()

@@ -24,7 +24,8 @@ record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements Au
    *
    * @param snapshots the snapshot directory, or null for the default location inside the data
    *     directory
-   * @throws CommandException if the directory has no journal, or is in use
+   * @throws CommandException if the journal cannot be opened, for example because it is missing or
+   *     in use
    */
   static ReadOnlyDataDir open(Path path, Path snapshots) {
     try {
@@ -47,7 +48,7 @@ record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements Au
         + (text.endsWith(".") ? "" : ".");
   }
 
-  /** Returns the peers that have events in the journal. */
+  /** Returns the peers in the journal, including those whose events have all been deleted. */
   List<PeerName> peers() {
     return wal.persistenceIds().stream().flatMap(id -> PeerName.of(id).stream()).toList();
   }

@@ -51,7 +51,8 @@ final class StatusCommands {
     /**
      * The JSON output of {@code ctl status} for a single group.
      *
-     * @param peers the status of each member, which is empty if the member does not respond
+     * @param peers the status of each member, which is empty if it could not be fetched, for
+     *     example because the member does not respond
      */
     private record GroupStatus(
         String group,

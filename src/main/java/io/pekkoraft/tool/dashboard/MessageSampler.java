@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Samples the messages that the peers of a group send, so that the dashboard can animate them. The
- * sampler counts all messages, but keeps only a limited number of each kind between two calls of
- * {@link #takeSamples}.
+ * Samples the messages that a group's peers in this actor system send, so that the dashboard can
+ * animate them. The sampler counts all these messages, but keeps only a limited number of each kind
+ * between two calls of {@link #takeSamples}.
  *
  * <p>The sampler also records the latencies of a limited number of batches of log entries, each
  * from the start of the batch's replication until the leader has applied it. This class is

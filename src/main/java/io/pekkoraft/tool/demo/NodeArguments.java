@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
  * store or the ticket office, which sells seats with Pekko Cluster Sharding.
  *
  * @param id the id of the Raft peer on this node. The ticket office uses the id as the node's name
- * @param cluster the address at which each node receives messages from the other nodes, by id. The
- *     map must contain {@code id}. With {@code sharding}, the addresses are the seed nodes of the
- *     Pekko Cluster, so they must have the same order on all nodes
+ * @param cluster the Pekko remoting (Artery) address of each node, by id. The map must contain
+ *     {@code id}. With {@code sharding}, the addresses are the seed nodes of the Pekko Cluster, so
+ *     they must have the same order on all nodes
  * @param http the address on which the node accepts HTTP requests from clients
  * @param data the directory in which the node stores its data
  * @param config an optional configuration file

@@ -27,8 +27,9 @@ final class AkkaClasses {
 
   /**
    * Returns the name of the Pekko class that corresponds to the Akka class in a manifest. Returns
-   * empty if the manifest does not start with {@code akka.}, or if Pekko has no such class. The
-   * second case can occur if an application has put its own classes into Akka's package.
+   * empty if the manifest does not start with {@code akka.}, or if no such Pekko class is on the
+   * classpath. The second case can occur if an application has put its own classes into Akka's
+   * package.
    */
   static Optional<String> nameInPekko(String manifest) {
     return Optional.of(manifest)

@@ -141,8 +141,8 @@ public sealed interface EntityItem {
    * @param erasedAt the sequence number of the last deletion of the whole entity, or 0 if there was
    *     no such deletion or the sequence numbers have been reset since. Like an event, such a
    *     deletion uses up one sequence number
-   * @param exists false if the whole entity, including any durable state, has been deleted and not
-   *     written since
+   * @param exists normally false if the whole entity, including any durable state, has been deleted
+   *     and not written since
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */
   record Head(long deletedTo, long erasedAt, boolean exists) implements EntityItem {

@@ -119,8 +119,9 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   }
 
   /**
-   * Waits until every node that hosts a replica has joined the migration's cluster and is
-   * reachable. Call this method after the replicas of the Raft groups have been assigned to nodes.
+   * Waits until every node that hosts a replica of the event store has joined the migration's
+   * cluster and is reachable. Call this method after the replicas of the Raft groups have been
+   * assigned to nodes.
    *
    * @return a description of the nodes and of this node's data directory, to show to the operator
    * @throws IllegalStateException if a node is still missing after {@code

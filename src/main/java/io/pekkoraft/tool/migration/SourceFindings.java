@@ -14,9 +14,9 @@ import java.util.function.Consumer;
  * is a difference.
  *
  * <p>Each finding has a {@code kind} and a {@code where}. The {@code kind} is a constant text that
- * states what was found and what the operator can do. The {@code where} identifies one occurrence,
- * such as "Event 4 of Cart|1". A problem may affect millions of rows, so only the first occurrences
- * of each kind are kept in memory. This class is thread-safe.
+ * states what was found, and usually what the operator can do. The {@code where} identifies one
+ * occurrence, such as "Event 4 of Cart|1". A problem may affect millions of rows, so only the first
+ * occurrences of each kind are kept in memory. This class is thread-safe.
  */
 public final class SourceFindings {
   private static final int MAX_CASES = 20;

@@ -41,8 +41,8 @@ import org.apache.pekko.Done;
  * <ul>
  *   <li>The hold time has expired.
  *   <li>The store has other event groups, whose events the leader cannot inspect.
- *   <li>The projection may have passed events without processing them, for example because they
- *       were deleted and swept (physically removed) before it read them.
+ *   <li>The projection may have left events unprocessed, for example because they were deleted and
+ *       swept (physically removed) before it read them.
  * </ul>
  *
  * Each step of the wait starts when the previous step has received its response, so only {@link

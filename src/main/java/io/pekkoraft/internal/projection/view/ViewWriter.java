@@ -64,7 +64,7 @@ import scala.concurrent.ExecutionContextExecutor;
 public final class ViewWriter {
   private static final Logger LOG = LoggerFactory.getLogger(ViewWriter.class);
 
-  /** The maximum number of steps (envelopes) in one transaction. */
+  /** The maximum number of steps (normally one envelope each) in one transaction. */
   public static final int MAX_STEPS = 1024;
 
   /**
@@ -100,9 +100,9 @@ public final class ViewWriter {
    * offset has applied that transaction, and may serve the reads of the next transaction without a
    * quorum (see {@link RowSource}).
    *
-   * <p>The value is empty while reads must be linearizable. That is the case at the start of the
-   * run, and after a transaction has had to run its steps again. The value is set when a
-   * transaction commits offsets on its first attempt.
+   * <p>The value is empty while reads must be linearizable. That is the case, for example, at the
+   * start of the run, and after a transaction has had to run its steps again. The value is set when
+   * a transaction commits offsets on its first attempt.
    */
   private Optional<StoredOffset> lastCommit = Optional.empty();
 
@@ -110,7 +110,7 @@ public final class ViewWriter {
    * The result of {@link ViewWriter#commitSome}.
    *
    * @param steps the number of steps that were committed. It is 0 if the first step failed, or if
-   *     the handler needs an index that the backfill is still filling
+   *     the handler needs an index that is still being filled or has failed
    * @param offsets the offsets that were stored with these steps
    * @param skips the records that were stored with these steps for skipped envelopes, which are
    *     envelopes that the projection has passed without processing them

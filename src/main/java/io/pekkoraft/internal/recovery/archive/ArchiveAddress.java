@@ -10,8 +10,9 @@ import java.util.Optional;
  *
  * @param location an absolute path on the node, or an S3 address
  * @param clusterId the ID that distinguishes this cluster's archive from another archive, for
- *     example at the same path on a different machine. Empty if the node has not read its archive
- *     yet, or if the cluster is not allowed to write to the archive
+ *     example at the same path on a different machine. Empty if the node has not confirmed the
+ *     archive as its own yet, or if the node currently rejects the archive, for example because the
+ *     cluster is not allowed to write to it
  */
 public record ArchiveAddress(
     String location, @JsonFormat(shape = JsonFormat.Shape.STRING) Optional<Long> clusterId) {

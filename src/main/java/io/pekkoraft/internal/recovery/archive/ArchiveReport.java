@@ -17,8 +17,8 @@ import java.util.Optional;
  * @param location the archive location that the reporting node is configured to use
  * @param lastSeen the last segment at that location that the node has recorded as seen
  * @param identityMatch whether the node's name and the path of its data directory (where it stores
- *     its data) are still the same as when it read that segment. A change suggests that the node
- *     runs on a cloned disk
+ *     its data) are still the same as when it last recorded a segment, at any location. A change
+ *     suggests that the node runs on a cloned disk
  * @param archiverId the ID of the last {@link ArchiveGeneration} (a period in which one node is the
  *     archiver) that the node's current process has started
  * @param isWriting true if the node is the archiver and has written {@code lastSeen} itself

@@ -130,8 +130,8 @@ final class ArchiveScrub {
   }
 
   /**
-   * Returns true if the current full pass has been running for longer than the interval between
-   * full passes.
+   * Returns true if the current full pass has been running for at least the interval between full
+   * passes.
    */
   static boolean isLate(ArchiveCatalog catalog, ArchiveSettings settings) {
     var progress = Progress.of(catalog);

@@ -15,14 +15,14 @@ import java.util.stream.IntStream;
  * The writes that the {@link Archiver} uploads to the archive (the continuous backup) as one
  * object. A segment covers the writes of all event groups (the Raft groups of the event store)
  * whose offsets are greater than {@code from} and at most {@code to}. An offset is a position in
- * the order of all writes to the event store. An atomic write of several events has one offset for
- * each event, and the {@link SegmentBuilder} avoids ending a segment within such a write.
+ * the order of all writes to the event store. An atomic write of several events has at least one
+ * offset for each event, and the {@link SegmentBuilder} avoids ending a segment within such a
+ * write.
  *
  * <p>Each group commits its writes in numbered batches, and maintains a running hash over those
  * batches, which a restore verifies. A segment stores whole batches, because the hash covers whole
  * batches. For example, if {@code to} is 7000 and a batch has writes at the offsets 6990 and 7010,
- * then both this segment and the next segment contain that batch. A restore applies the batch only
- * once.
+ * then both this segment and the next segment contain that batch.
  *
  * @param perGroup the batches of each group, ordered by group number
  */
@@ -88,8 +88,8 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
 
   /**
    * Returns the part of this segment that follows the given batch positions, one for each group.
-   * Returns empty if the segment does not continue from those positions, because batches are
-   * missing in between or a running hash differs.
+   * Returns empty if the segment does not continue from those positions, for example because
+   * batches are missing in between or a running hash differs.
    */
   Optional<ArchiveSegment> after(List<BatchPosition> positions) {
     var rest =

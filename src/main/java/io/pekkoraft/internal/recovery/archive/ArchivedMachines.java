@@ -20,9 +20,9 @@ import java.util.stream.LongStream;
  * <p>Archive segments (the frequent uploads of the event store's writes) cannot hold the commands
  * of these groups, because a restore does not have the application's classes and so could not apply
  * the commands. Instead, the archiver (the node that writes the archive) periodically stores a
- * <em>set</em> with one snapshot of each group, in the format of a backup. A restore uses the
- * newest set that is not later than its target time. If there is no such set after its base backup
- * (the full backup from which it starts), the restore uses the snapshots in the base backup.
+ * <em>set</em> with one snapshot of each group, in the format of a backup. A restore normally uses
+ * the newest set that is not later than its target time. If there is no such set after its base
+ * backup (the full backup from which it starts), the restore uses the snapshots in the base backup.
  *
  * <p>The {@link ArchiveCatalog} does not list the sets, because the default settings can produce
  * about two thousand per week. Instead, the sets are numbered within the folder of their {@link
@@ -143,8 +143,8 @@ record ArchivedMachines(Archive archive) {
   }
 
   /**
-   * Returns true if the set in a folder is complete and has an intact manifest. This method does
-   * not read the set's snapshots.
+   * Returns true if the set in a folder is complete, and its manifest and its {@link #SEGMENT} file
+   * are intact. This method does not read the set's snapshots.
    */
   boolean isReadable(String folder) {
     return open(folder).isPresent();

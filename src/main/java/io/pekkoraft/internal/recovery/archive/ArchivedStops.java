@@ -26,7 +26,7 @@ import java.util.stream.LongStream;
  * <pre>
  *   stops/N            stop N (a {@link CloseAttempt}) has started
  *   stops/N.final      the {@link FinalSegment} of stop N
- *   stops/N.resumed    the cluster accepts writes again, so the final segment is invalid
+ *   stops/N.resumed    stop N has been resumed, so its final segment is invalid
  *   stops/N.overridden a closed node has reopened because of archive.final-segment = off
  *   promoted           a standby has taken over; contains the promotion ID (standby ID + random part)
  *   stops/candidate    the ID of the last promotion that has tried to create the object "promoted"
@@ -227,7 +227,7 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Returns the promotion that is recorded in the archive, and whether it belongs to the given
-   * standby. Returns empty if no promotion is recorded, or if the promotion is being revoked.
+   * standby. Returns empty if no promotion is recorded, or if the promotion is marked as revoked.
    */
   public Optional<Claim> claimOf(String standby) {
     return promotion()

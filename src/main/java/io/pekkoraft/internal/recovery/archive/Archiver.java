@@ -185,8 +185,8 @@ final class Archiver implements BackgroundJob {
   private volatile ArchiverStatus status;
 
   /**
-   * The most recent report of a damaged object that has not been checked yet, or null if there is
-   * no such report.
+   * The most recent report of a damaged object, or null if there has been no report or the report
+   * has been {@linkplain #dismiss dismissed}.
    */
   private final AtomicReference<DamageReport> damageReport = new AtomicReference<>();
 
@@ -532,8 +532,8 @@ final class Archiver implements BackgroundJob {
   /**
    * Finishes a round that has confirmed a segment.
    *
-   * @param isComplete true if the archive is now known to contain all writes from before the round.
-   *     If false, the next round starts immediately
+   * @param isComplete true if the archive is now known to end after all writes that were
+   *     acknowledged before the round. If false, the next round starts immediately
    */
   private Next endRoundAfter(OwnGeneration own, boolean isComplete) {
     if (isComplete) {
@@ -779,8 +779,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Stores a report of a damaged object from an operator's command until the {@link ArchiveScrub}
-   * has checked the object.
+   * Stores a report of a damaged object from an operator's command, so that the {@link
+   * ArchiveScrub} can check the object. The report replaces any earlier report.
    */
   void reportDamage(ArchiveDamage damage) {
     damageReport.set(new DamageReport(damage, nanoTime.getAsLong()));
@@ -802,8 +802,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Removes a damage report after it has been checked. A different report that has arrived in the
-   * meantime is kept.
+   * Removes a damage report that has been checked or is no longer relevant. A different report that
+   * has arrived in the meantime is kept.
    */
   void dismiss(ArchiveDamage checked) {
     damageReport.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
@@ -849,8 +849,8 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Returns this node's report for the other nodes. Returns empty while the node is starting and
-   * has not yet read its record of the last confirmed segment.
+   * Returns this node's report for the other nodes. Returns empty until the node has read its
+   * record of the last confirmed segment.
    */
   Optional<ArchiveReport> report() {
     var now = status;

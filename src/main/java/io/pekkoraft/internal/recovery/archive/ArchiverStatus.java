@@ -17,8 +17,8 @@ import java.util.Optional;
  *
  * @param confirmed the catalog of the newest confirmed segment. Empty until this node has read a
  *     catalog, and whenever {@code refusal} is present
- * @param confirmedNanos the monotonic time at which this node last confirmed a new segment, or at
- *     which the node started
+ * @param confirmedNanos the monotonic time at which this node last confirmed a segment, or at which
+ *     the node started
  * @param isWriting true if this node uploaded the last confirmed segment and, as far as the node
  *     knows, its {@link ArchiveGeneration} (a period in which one node writes the archive) has not
  *     ended since

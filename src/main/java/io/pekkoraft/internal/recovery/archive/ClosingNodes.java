@@ -54,7 +54,8 @@ interface ClosingNodes {
   /**
    * Returns the peers of each event group (a Raft group of the event store) and each machine group
    * (a Raft group that runs one of the application's state machines), by group name. If a replica
-   * is being moved, its new peer is included. The map is empty if Pekko Cluster is not used.
+   * is being moved, its new peer is included. The map is empty if Pekko Cluster is not used, or if
+   * this node does not know the placement of the groups yet.
    */
   Map<String, List<PeerId>> peersByGroup();
 

@@ -26,11 +26,11 @@ import java.util.function.LongConsumer;
  * contains batches 901 to 930. The hash after the segment's batch 910 must equal the hash in the
  * backup, and only batches 911 to 930 are applied.
  *
- * <p>Archive verification, the restore drill (a test restore) and the {@link ArchiveScrub} (the
- * background verification of the archive) read the segments with this class. A restore into data
- * directories (the directories from which new nodes start) uses this class only to learn what to
- * restore, such as the base backup and the end position. It reads the segments with {@link
- * ArchiveTail}, which also checks the running hashes.
+ * <p>Archive verification, {@link ScratchRestore} (for a test restore or for reading one entity)
+ * and the {@link ArchiveScrub} (the background verification of the archive) read the segments with
+ * this class. A restore into data directories (the directories from which new nodes start) uses
+ * this class only to learn what to restore, such as the base backup and the end position. It reads
+ * the segments with {@link ArchiveTail}, which also checks the running hashes.
  *
  * <p>An instance can be used only once, and is not thread-safe.
  */
@@ -225,7 +225,7 @@ public final class RollForward {
 
   /**
    * Returns a token that records how far the segments have been read, so that the {@link
-   * ArchiveScrub} can {@link #resume} after a restart.
+   * ArchiveScrub} can {@link #resume} later, even after a restart.
    */
   String resumeToken() {
     return RecordJson.tree(state).toString();

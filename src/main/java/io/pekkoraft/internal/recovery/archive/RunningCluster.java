@@ -90,7 +90,10 @@ final class RunningCluster implements ArchivedCluster {
     OVERRIDE
   }
 
-  /** The reply to a request for a node's report. The report is empty while the node is starting. */
+  /**
+   * The reply to a request for a node's report. The report is empty until the node has read its
+   * {@link LastSeenSegment}.
+   */
   private record Report(Optional<ArchiveReport> report) {}
 
   private record BacklogRead(BatchPosition after, int maxBytes) {}
@@ -120,7 +123,7 @@ final class RunningCluster implements ArchivedCluster {
   interface Requests {
     /**
      * Returns this node's report, and performs the additional action that the kind of request asks
-     * for. Returns empty while the node is starting.
+     * for. Returns empty until the node has read its {@link LastSeenSegment}.
      */
     Optional<ArchiveReport> report(Kind request);
 

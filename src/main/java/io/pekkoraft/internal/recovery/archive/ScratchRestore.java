@@ -59,10 +59,11 @@ public final class ScratchRestore {
 
   /**
    * Reads one entity as it was at {@code time}. The method restores the entity's event group from a
-   * base backup (a full backup in the archive), and then applies only that entity's changes from
-   * the writes that were archived later.
+   * base backup (a full backup in the archive), and then applies only those changes from the later
+   * writes that may belong to that entity.
    *
-   * @param maxBytes the maximum size of the entity in memory
+   * @param maxBytes the maximum size of the copy in memory, which also includes the large payloads
+   *     of the other entities in the same slice
    */
   public EntityCopy entity(
       RestorePlanner planner, String persistenceId, Instant time, long maxBytes) {

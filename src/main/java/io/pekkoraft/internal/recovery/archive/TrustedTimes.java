@@ -33,10 +33,10 @@ import java.util.Optional;
  * <ol>
  *   <li>{@link #after} adds the clock readings of each new segment: the timestamp of each write,
  *       and the start time of the archiver's round. The last range is called <em>open</em> as long
- *       as readings can extend it. The range is closed if a reading is untrusted, if the time has
- *       stepped back, or if all nodes were down for more than a minute. The {@link ClusterClock}
- *       marks a reading as untrusted if no majority of the nodes agrees on the time, and may also
- *       do so if the clocks have recently jumped.
+ *       as readings can extend it. The range is closed, for example, if a reading is untrusted, if
+ *       the time has stepped back, or if all nodes were down for more than a minute. The {@link
+ *       ClusterClock} marks a reading as untrusted if no majority of the nodes agrees on the time,
+ *       and may also do so if the clocks have recently jumped.
  *   <li>{@link #trusted} resolves contradictions between the ranges. Contradictions arise because a
  *       process that starts with a wrong clock observes no jump, and therefore trusts that clock.
  * </ol>
@@ -109,8 +109,8 @@ record TrustedTimes(
   }
 
   /**
-   * Returns true if the newest clock reading belongs to the last range, and the end of that range
-   * is {@link #trusted}.
+   * Returns true if the next clock reading may extend the last range, and the end of that range is
+   * {@link #trusted}.
    */
   boolean isNewestTrusted() {
     return isOpen

@@ -66,7 +66,10 @@ public final class BackupSource implements BackupContent {
   private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
   private MachineCopies machines = MachineCopies.NONE;
 
-  /** The files of the event groups; empty if the node has no event store. */
+  /**
+   * The files of the event groups; empty until the checkpoints have been taken, and if the node has
+   * no event store.
+   */
   private Optional<EventGroupFiles> eventFiles = Optional.empty();
 
   private final PendingFiles files = new PendingFiles();

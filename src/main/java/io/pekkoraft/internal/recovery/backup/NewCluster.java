@@ -45,7 +45,7 @@ import java.util.UUID;
  * @param directories the data directories, ordered by their numbers in the placement table
  * @param groups all groups including the placement group, keyed by name
  * @param hasFinalSnapshots true only if the snapshots from which the machine groups start include
- *     every command of the former cluster
+ *     every command of those groups in the former cluster
  */
 public record NewCluster(
     String id,

@@ -23,9 +23,9 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>The last offset in the backup cannot be used instead. Each event group (a Raft group that
  * stores a share of the entities) derives its offsets from the clock of its leader's node. A backup
- * briefly pauses the writes of all groups. If that pause ends by its timeout, a group whose clock
- * is behind may still write an event below the backup's last offset, and neither this export nor
- * the next would contain the event.
+ * briefly pauses the writes of all groups. After that pause, a group whose clock is behind may
+ * still write an event below the backup's last offset, and neither this export nor the next would
+ * contain the event.
  *
  * @param next the offset. Every event group has promised to assign only higher offsets to future
  *     writes

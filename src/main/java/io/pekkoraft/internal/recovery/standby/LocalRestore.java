@@ -120,10 +120,11 @@ public final class LocalRestore implements BackgroundJob {
    * @param sources supplies each standby with a reader of the same source
    * @param environment the environment of the standbys. Its executor also runs their steps, so the
    *     executor needs one thread for each directory
-   * @throws BackupException if the source cannot restore the requested point, if a directory
-   *     contains other data, if the options in {@code target} cannot work (such as more replicas
-   *     than directories), or if the restore includes snapshots of an application's state machines
-   *     and this machine's clock is too far behind the time of the data
+   * @throws BackupException if a check fails, for example if the source cannot restore the
+   *     requested point, if a directory contains other data, if the options in {@code target}
+   *     cannot work (such as more replicas than directories), or if the restore includes snapshots
+   *     of an application's state machines and this machine's clock is too far behind the time of
+   *     the data
    */
   public LocalRestore(
       Supplier<RestoreSource> sources,

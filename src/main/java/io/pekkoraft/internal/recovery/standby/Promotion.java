@@ -170,7 +170,8 @@ public final class Promotion {
   /**
    * The data that the archive can provide for the new cluster.
    *
-   * @param state the state of the data, or empty if the archive cannot be read
+   * @param state the state of the data, or empty if the archive cannot be read or has nothing that
+   *     can be restored
    * @param stop the final segment of the closed former cluster. It is present only if {@code state}
    *     contains all event store writes that the cluster acknowledged before it was closed
    * @param losses sentences that explain why {@code state} may be missing acknowledged writes
@@ -384,8 +385,8 @@ public final class Promotion {
    * deleted up to that segment, before it becomes a node of the new cluster.
    *
    * <p>The number comes from a note that the former cluster leaves in the archive. If the note is
-   * missing or unreadable, the result is {@code Long.MAX_VALUE}, which makes the nodes remove all
-   * deleted data from their files.
+   * missing or unreadable, or its number may be too low, the result is {@code Long.MAX_VALUE},
+   * which makes the nodes remove all deleted data from their files.
    */
   private Optional<Long> lastErasure() {
     return ifReadable(

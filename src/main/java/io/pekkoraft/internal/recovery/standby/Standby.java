@@ -65,8 +65,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A step can block for a long time, for example while it loads a base backup. If the archive
  * cannot be read, a standby that follows the archive reports the failure and retries, whereas a
- * restore throws. A step also throws if the options or the directory are wrong, or if the disk
- * fails.
+ * restore throws. A step can also throw for other reasons, for example if the options or the
+ * directory are wrong, or if the disk fails.
  */
 public final class Standby implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);

@@ -132,8 +132,8 @@ public record StandbyCoordination(ObjectStore store) {
    *     restore
    * @param stop the number of the <em>stop</em> that preceded the promotion. In a stop, an operator
    *     ends the former cluster's writes with {@code ctl close}. Stops are numbered consecutively
-   *     and recorded in the archive. Empty if that cluster may still have been accepting writes
-   *     when it was shut out
+   *     and recorded in the archive. Empty for a restore, and if the former cluster is not known to
+   *     have been shut out during such a stop
    * @param takeover the facts with which {@link #standingIn} determines whether the former cluster
    *     has been reopened for writes. Empty for a restore, and for a promotion by version 0.3.0
    * @param erasure an upper bound for the number of the segment that was the newest when {@code ctl
@@ -141,7 +141,8 @@ public record StandbyCoordination(ObjectStore store) {
    *     it must remove the data that was deleted up to that segment from its own files too. The
    *     value {@code Long.MAX_VALUE} means that the segment is unknown, so all deleted data must be
    *     removed. Empty for a restore and for a promotion that was decided with {@code losses},
-   *     after which the operator is asked to run {@code ctl erase} again instead
+   *     after which the operator is asked to run {@code ctl erase} again instead. Also empty for a
+   *     promotion by version 0.3.0
    */
   public record Decision(
       ArchivedState state,

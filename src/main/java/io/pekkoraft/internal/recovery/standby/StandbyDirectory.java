@@ -499,7 +499,7 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * Moves the databases into the prepared result.
    *
-   * @param data the databases, or empty if they were found to be corrupt after a restart
+   * @param data the databases, or empty if they were found to be missing or corrupt after a restart
    * @throws IllegalStateException if {@code data} is empty although this directory must hold event
    *     groups
    */

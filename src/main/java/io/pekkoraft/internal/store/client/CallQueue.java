@@ -54,8 +54,8 @@ final class CallQueue {
 
   /**
    * True if a list has ended with requests that must be sent again, and the retry timer of the
-   * {@link WriterClient} has not fired since. No list is sent during this time, so that an
-   * overloaded leader does not immediately receive the same requests again.
+   * {@link WriterClient} has not fired since. The queue starts no new list during this time, so
+   * that an overloaded leader does not immediately receive the same requests again.
    */
   private boolean isPaused;
 

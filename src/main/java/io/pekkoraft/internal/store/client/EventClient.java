@@ -39,9 +39,9 @@ public interface EventClient {
    *     may have taken effect. If it fails with a {@code SequenceConflict}, or with a {@code
    *     RaftException} other than {@code OutcomeUnknown}, the request has not taken effect,
    *     although a request that is not atomic, such as {@code DeleteSnapshots}, may have done part
-   *     of its work. As an exception, a retried write can fail with a {@code SequenceConflict} if
-   *     an earlier attempt was stored and another request has since replaced or deleted that data.
-   *     Callbacks on the stage must not block
+   *     of its work. As an exception, a retried write can fail in this way although an earlier
+   *     attempt was stored, for example with a {@code SequenceConflict} if another request has
+   *     since replaced or deleted that data. Callbacks on the stage must not block
    */
   <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
 

@@ -44,9 +44,9 @@ public final class PayloadCodec {
   }
 
   /**
-   * Serializes a value, and checks that it can be deserialized again, because the payload becomes
-   * the only copy of the value. This method does not block while an {@code AsyncSerializer} is
-   * working.
+   * Serializes a value, and normally checks that it can be deserialized again, because the payload
+   * becomes the only copy of the value. This method does not block while an {@code AsyncSerializer}
+   * is working.
    *
    * @return the payload. The future fails with {@link CommandRefused} if the serialization or the
    *     check fails

@@ -66,9 +66,9 @@ import org.jspecify.annotations.Nullable;
  * The wire format of the event store's requests and their results between nodes. A request starts
  * with a manifest, such as {@code append/2}, followed by the {@link RequestSender}. The manifest
  * identifies the kind of request, and the format that belongs to a manifest never changes. Appends
- * of events, the rows of views (read models in the event store), and the fetches and watches (long
- * polls) of queries have handwritten formats, because they are sent very often. Most other requests
- * and results are encoded as CBOR.
+ * of events, most transfers of the rows of views (read models in the event store), and the fetches
+ * and watches (long polls) of queries have handwritten formats, because they are sent very often.
+ * Most other requests and results are encoded as CBOR.
  *
  * <p>Events and {@link Payload}s (serialized values of the application) are not embedded in the
  * CBOR data. They follow it as <em>attachments</em>, in the order in which they occur, because

@@ -54,7 +54,7 @@ public final class RecoveryPrefetch {
     final String id;
     final ActorRef actor;
 
-    /** The prefetched page, or null while the request is in flight. */
+    /** The prefetched page, or null unless the request has succeeded. */
     @Nullable EventPage page;
 
     long fromSequenceNr;

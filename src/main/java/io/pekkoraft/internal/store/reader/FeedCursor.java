@@ -81,8 +81,8 @@ final class FeedCursor {
   private int lastPageEntries;
 
   /**
-   * The size of the first entry after {@link #readTo}, in bytes, if that entry did not fit into the
-   * last page or was dropped from the buffer. Otherwise it is 0.
+   * The size of the first entry after {@link #readTo}, in bytes, if that entry was too large to fit
+   * into the last page or was dropped from the buffer. Otherwise it is 0.
    */
   private int nextBytes;
 

@@ -85,9 +85,7 @@ public final class FeedReader {
    */
   private long alignedEnd;
 
-  /**
-   * The result of the pending call to {@link #next}, or null while the consumer processes a chunk.
-   */
+  /** The result of the pending call to {@link #next}, or null if no call is pending. */
   private @Nullable CompletableFuture<List<Entry>> demand;
 
   /** The cursor for which the merge was waiting when it last ran out of deliverable entries. */

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 final class GroupWatch {
 
   /**
-   * The delay before the next watch after a failure, or after several writes that concern no reader
-   * on this node. The delay keeps a busy group from sending a response for every batch that it
-   * writes.
+   * The delay before the next watch after a failure, or after several responses that concern no
+   * reader on this node. The delay keeps a busy group from sending a response for every batch that
+   * it writes.
    */
   private static final Duration PAUSE = Duration.ofMillis(10);
 
@@ -79,8 +79,8 @@ final class GroupWatch {
   private long watermark;
 
   /**
-   * The highest watermark that any reader has requested. A single request at a time raises the
-   * watermark on behalf of all readers.
+   * The highest watermark that any reader has requested through {@link #raiseWatermark}. That
+   * method sends a single request at a time on behalf of all readers.
    */
   private long wantedWatermark;
 

@@ -13,7 +13,8 @@ import java.util.List;
  * deletion that has not been erased. The marker files of {@link DroppedReplicas} record such times
  * for data that is not in a replica's current database, such as the remains of a removed replica.
  *
- * @param since the time of the oldest known deletion that has not been erased
+ * @param since the earliest time in any of the combined erasure marks and marker files. This is
+ *     normally the time of the oldest known deletion that has not been erased
  * @param latestMark the latest time in any of the combined erasure marks and marker files. If this
  *     time is in the future, for example because a clock was ahead, the age of at least one
  *     deletion is unknown

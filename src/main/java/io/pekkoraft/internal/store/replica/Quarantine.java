@@ -54,7 +54,7 @@ public final class Quarantine {
    * Describes a database in the quarantine.
    *
    * @param name the path of the database relative to the data directory (which holds the node's
-   *     data), such as {@code state/events-0.p1/damaged-17}
+   *     data), such as {@code state/events-0.s1/damaged-1766000000000}
    * @param isOutvoted true if the database's data was found to differ from the majority of the
    *     replicas, and the database has not been released for deletion
    * @param reason why the database was marked as damaged

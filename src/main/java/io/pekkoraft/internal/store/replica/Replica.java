@@ -91,8 +91,8 @@ public final class Replica implements ReplicaStore {
   private Optional<UnfinishedCopy> copy = Optional.empty();
 
   /**
-   * The latch that was current when the replica's directory was last opened, or empty before the
-   * first use. If this is not the current latch, the database must be reopened.
+   * The latch that was current when the replica's directory was last opened, or empty until it has
+   * been opened successfully. If this is not the current latch, the database must be reopened.
    */
   private Optional<FailureLatch> openedUnder = Optional.empty();
 
@@ -277,7 +277,7 @@ public final class Replica implements ReplicaStore {
 
   /**
    * Stores the queued batches and returns the replica's metadata record, which then reflects all
-   * batches that the peer has applied.
+   * batches that the peer has applied, unless the peer has failed.
    */
   public StoredReplica stored() {
     return locked(() -> upToDate().map(it -> it.database.record()).orElse(StoredReplica.NONE));

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class JumpingScan {
   /**
-   * The number of consecutive tombstones after which RocksDB aborts an iteration. Stepping over
-   * this many tombstones takes about 0.1 ms.
+   * The number of consecutive skipped entries, such as tombstones, after which RocksDB aborts an
+   * iteration. Stepping over this many tombstones takes about 0.1 ms.
    */
   static final int MAX_SKIPPED = 256;
 

@@ -12,7 +12,7 @@ import org.rocksdb.RocksDB;
  * Loads RocksDB's native library, and explains to the operator why loading failed if it does.
  *
  * <p>By default, RocksDB unpacks the library under a new temporary name at each start, and deletes
- * the file only when the JVM exits normally. Each killed process would therefore leave 17 MB
+ * the file only when the JVM exits normally. Each killed process would therefore leave about 18 MB
  * behind. This class deletes the file immediately after loading it, if the operating system allows
  * that.
  */

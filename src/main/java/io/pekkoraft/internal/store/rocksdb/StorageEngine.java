@@ -105,8 +105,8 @@ public interface StorageEngine extends AutoCloseable {
   Size size();
 
   /**
-   * Compacts a key space. This frees the disk space of the deleted keys that no open read handle
-   * can see.
+   * Compacts a key space. This normally frees the disk space of the deleted keys that no open read
+   * handle can see.
    */
   void compact(KeySpace space);
 

@@ -43,10 +43,10 @@ import java.util.function.Predicate;
  * describes an event that was swept.
  *
  * <p>A <em>removal</em> ({@link EntityRemoval}) is a special deletion of a whole entity, for
- * example by the command {@code delete-entity}. Projections that start after a removal ignore the
- * entity, so its swept events are a gap only for older projections. These events therefore get
- * {@link RemovalMarks} instead, which also record the offset of the removal. {@link #hasGap} and
- * {@link #find} check both kinds of marks.
+ * example by the command {@code delete-entity}. Projections that start from scratch after a removal
+ * ignore the entity, so its swept events are a gap only for other projections. These events
+ * therefore get {@link RemovalMarks} instead, which also record the offset of the removal. {@link
+ * #hasGap} and {@link #find} check both kinds of marks.
  */
 final class DeletionMarks {
   /**

@@ -51,9 +51,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A sweep records the swept events in {@link DeletionMarks}, so that a projection can detect
  * that it has missed them. A <em>removal</em> ({@link EntityRemoval}) is a deletion of the whole
- * entity after which new projections ignore the entity. The events that a removal deletes are
- * recorded in {@link RemovalMarks} instead, which apply only to projections that started before the
- * removal.
+ * entity after which projections that start from scratch ignore the entity. The events that a
+ * removal deletes are recorded in {@link RemovalMarks} instead, which do not apply to these
+ * projections.
  *
  * <p>A <em>repair</em> is an administrative change of the entity's history that raises the {@link
  * RepairFence}, such as replacing an event or resetting the sequence numbers. The fence then

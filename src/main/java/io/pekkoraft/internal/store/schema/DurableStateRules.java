@@ -147,8 +147,8 @@ final class DurableStateRules {
       // The head record has a flag that says whether the entity exists, and a write normally sets
       // it. A tombstone that a migration copies from another store does not set it, because an
       // entity that was deleted there must not start to exist here. Only the requests of a
-      // migration have an importedOffset, which is the offset that the state had in the other
-      // store.
+      // migration have an importedOffset, which is normally the offset that the state had in the
+      // other store.
       var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
       var next = isCopiedTombstone ? head : head.existing();
       change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));

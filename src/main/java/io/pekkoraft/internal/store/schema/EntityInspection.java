@@ -53,7 +53,7 @@ final class EntityInspection {
 
   /**
    * Returns a string that normally changes when the entity gets a new event, a different newest
-   * snapshot or a new durable state. The string also changes when the entity is repaired.
+   * snapshot or a new durable state, or when the entity is repaired.
    *
    * <p>The sequence number of a deleted entity can be reset to 0, so an old and a new history may
    * reach the same number. To distinguish them, the string includes the offset of the entity's

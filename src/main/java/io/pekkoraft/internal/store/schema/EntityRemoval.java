@@ -74,8 +74,8 @@ record EntityRemoval(long after, long tombstone, long at) {
   }
 
   /**
-   * Returns the removal that deleted the event with this sequence number, or empty if the event was
-   * deleted in another way.
+   * Returns the removal that deleted the event with this sequence number, or empty if none of the
+   * given removals has deleted the event.
    */
   static Optional<EntityRemoval> deleting(long sequenceNr, List<EntityRemoval> removals) {
     return following(sequenceNr, removals).filter(it -> sequenceNr > it.after);

@@ -26,7 +26,10 @@ final class EventScan {
   private final EntityHead head;
   private final ReadHandle handle;
 
-  /** The sequence number up to which all events have either been visited or were not requested. */
+  /**
+   * The sequence number up to which all events have been visited, are deleted or were not
+   * requested.
+   */
   private long reached;
 
   private boolean isStopped;

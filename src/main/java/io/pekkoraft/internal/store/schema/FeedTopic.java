@@ -46,7 +46,10 @@ public record FeedTopic(Kind kind, String name) {
     return 31 * name.hashCode() + kind.name().hashCode();
   }
 
-  /** Visits each topic to which a write may add entries. Each topic is visited once. */
+  /**
+   * Visits each topic to which a write may add entries with new offsets. Each topic is visited
+   * once.
+   */
   public static void forEachOf(IdRequest<?> write, Consumer<FeedTopic> visitor) {
     var id = write.persistenceId();
     if (ProjectionIds.nameOf(id).isPresent()) {

@@ -72,7 +72,8 @@ public final class RequestRules {
    * The outcome of the first phase of a request. The decision no longer uses the read handle, so
    * the handle may be closed.
    *
-   * @param head the stored head record of the request's persistence id, if the record was read
+   * @param head the stored head record of the request's persistence id, if the record was read and
+   *     the first phase did not reject the request
    */
   public record Decided(RequestDecision<?> decision, Optional<EntityHead> head) {}
 

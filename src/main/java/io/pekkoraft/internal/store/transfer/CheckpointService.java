@@ -298,8 +298,8 @@ public final class CheckpointService {
     /**
      * Reports that a file arrived with a wrong checksum, which makes the serving node read the file
      * again. If the file is corrupt there too, that node deletes the checkpoint. The file may be a
-     * hard link to a file that the replica's database still uses. In that case, the node also
-     * quarantines the replica (takes it out of service).
+     * hard link to a file that the replica's database still uses. In that case, the node also marks
+     * the replica as damaged, which stops the replica.
      */
     public CompletableFuture<?> reportMismatch(String file) {
       return reporting.call(node, new Mismatch(handle, file), TIMEOUT);

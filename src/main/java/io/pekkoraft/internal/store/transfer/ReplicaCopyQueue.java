@@ -60,7 +60,8 @@ public final class ReplicaCopyQueue implements BackgroundJob {
    * Starts the queue in its own actor, and makes the peers of {@code store} send their requests for
    * replica copies to it. Call this method before the peers start.
    *
-   * @param nodeOf returns the address of a peer's node, or empty if there is no cluster
+   * @param nodeOf returns the address of a peer's node, or empty if no address is known, for
+   *     example because there is no cluster
    * @throws IllegalArgumentException if the configured copy rate is too low
    */
   public static void start(

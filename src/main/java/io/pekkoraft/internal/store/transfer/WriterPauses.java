@@ -52,7 +52,8 @@ public final class WriterPauses {
   /**
    * A pause of one writer that has taken effect.
    *
-   * @param groupId the id of the Raft group. It is not the number of the event group
+   * @param groupId the id of the Raft group, or 0 if the replica has stored no batch. It is not the
+   *     number of the event group
    * @param lastBatch the number of the last batch of writes that the writer committed before the
    *     pause
    * @param resume resumes the writer before the pause expires. It does not block
@@ -81,7 +82,7 @@ public final class WriterPauses {
    * completes when the writer has no batch in flight, and fails if the pause expires before that.
    *
    * @param group the number of the event group
-   * @param node the node on which {@code leader} runs, or empty if there is no cluster
+   * @param node the node on which {@code leader} runs. If empty, the request goes to this node
    */
   public CompletableFuture<Pause> begin(int group, PeerId leader, Optional<Address> node) {
     return beginning

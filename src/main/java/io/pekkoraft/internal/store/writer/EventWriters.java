@@ -54,7 +54,7 @@ public final class EventWriters {
    *
    * @param groups the number of event groups
    * @param groupPrefix the name of a group is this prefix followed by the group's number
-   * @param cores the number of processor cores of this machine
+   * @param cores the number of processor cores that are available to this process
    */
   public static EventWriters start(
       ActorSystem<?> system,

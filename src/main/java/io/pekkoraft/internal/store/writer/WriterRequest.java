@@ -69,8 +69,8 @@ public final class WriterRequest {
    *
    * @param callback is called once, with the result or the failure, and must not block. After
    *     {@code OutcomeUnknown}, the request may have taken effect. After any other failure, it has
-   *     not, except that a request that is not atomic, such as a deletion of snapshots, may be
-   *     partly done
+   *     not, except that a request that needs several writes, such as a deletion of many snapshots
+   *     or a large commit of a projection, may be partly or completely done
    */
   public <R> WriterRequest(
       RequestSender sender,

@@ -73,8 +73,9 @@ import org.jspecify.annotations.Nullable;
  *       evaluate it against the current data.
  * </ul>
  *
- * <p>The diagram shows the way of a job from the queue ({@code jobs}) to its reply. In between, the
- * job is in exactly one of the fields shown, where {@link #end} or {@link #settle} finds it:
+ * <p>The diagram shows the usual paths of a job from the queue ({@code jobs}) to its reply. In
+ * between, the job is in exactly one of the fields shown, where {@link #end} or {@link #settle}
+ * finds it:
  *
  * <pre>
  * jobs ─┬─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit

@@ -1,5 +1,5 @@
 /**
- * Reads a keyspace of pekko-persistence-cassandra as the source of an import ({@code migrate
+ * Reads the tables of pekko-persistence-cassandra as the source of an import ({@code migrate
  * from-cassandra}). The entry point is {@code CassandraSource}. {@code CassandraHistory} reconciles
  * the journal table with the table of tagged events, and {@code CassandraTimeline} converts
  * time-based UUIDs into numeric offsets. This package depends on the import pipeline in its parent

@@ -25,7 +25,7 @@ import java.util.function.ObjLongConsumer;
 
 /**
  * Parses a full export, the JSON Lines file that {@code ctl export} writes, one line at a time, and
- * reports each error with its line number.
+ * reports an invalid line with its line number.
  *
  * <p>The file may have been processed by scripts or copied incompletely, and a file that is
  * truncated after any line is still valid JSON Lines. To detect lost lines, the parser requires a

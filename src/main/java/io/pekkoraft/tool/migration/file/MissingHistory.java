@@ -82,7 +82,8 @@ final class MissingHistory {
   /**
    * Validates and records a deletion mark.
    *
-   * @param topic the hash of the topic that may have lost events, or {@link FeedTopic#ANY_TAG}
+   * @param topic the hash of the topic that may have lost events, or a special value such as {@link
+   *     FeedTopic#ANY_TAG}
    * @param offset the highest offset among the deleted events, or {@link
    *     DeletionMark#UNKNOWN_OFFSET}
    * @param removedAt the offset at which the whole entity of these events was <em>removed</em>, for

@@ -51,8 +51,8 @@ public final class JdbcTables {
    *     {@code --table}. An empty name declares that the application does not use the table
    * @param dropsDeleted true if the operator accepts that the copy omits events that an old version
    *     of the plugin has only marked as deleted
-   * @throws IllegalStateException if the database is unreachable, or if a table that the
-   *     application uses might be overlooked
+   * @throws IllegalStateException if the database is unreachable, if a table or a column that is
+   *     needed is missing, or if a table that the application uses might be overlooked
    */
   public JdbcTables(JdbcDatabase database, Map<String, String> given, boolean dropsDeleted) {
     this.dropsDeleted = dropsDeleted;

@@ -33,10 +33,11 @@ record OffsetRenumbering(long base, long[] replaced) {
    * Computes the renumbering.
    *
    * @param stored the offsets of the events and durable states in the source of the copy
-   * @param held the offsets that projections have stored. Those below {@link #MAX_COUNTED} count
-   *     toward {@code base}, because the event at a projection's offset may have been deleted. The
-   *     new numbers could otherwise start at or below that offset, and the projection would skip
-   *     the events that received those numbers
+   * @param held the offsets that projections have stored, or the base that an earlier run has
+   *     computed from them. Those below {@link #MAX_COUNTED} count toward {@code base}, because the
+   *     event at a projection's offset may have been deleted. The new numbers could otherwise start
+   *     at or below that offset, and the projection would skip the events that received those
+   *     numbers
    */
   static OffsetRenumbering of(LongStream stored, LongStream held) {
     var all = stored.toArray();

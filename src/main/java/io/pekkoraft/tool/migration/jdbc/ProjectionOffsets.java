@@ -40,9 +40,9 @@ public record ProjectionOffsets(
    * ProjectionId} of a projection instance. If the offset belongs to a partition of an external
    * source, such as a Kafka topic, the key identifies that partition instead.
    *
-   * @param offset the offset to translate. It is empty if the stored offset is not a position in
-   *     this journal, or if the projection maintains a view (tables in the event store, which are
-   *     not copied)
+   * @param offset the offset to translate. It is empty if the stored offset is not a {@code
+   *     Sequence} offset of this journal, or if the projection maintains a view (tables in the
+   *     event store, which are not copied)
    */
   record Position(String name, String key, Optional<Long> offset) {}
 
