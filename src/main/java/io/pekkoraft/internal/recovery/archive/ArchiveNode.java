@@ -69,7 +69,6 @@ import org.slf4j.LoggerFactory;
 public final class ArchiveNode {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
-  private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
 
   /**
    * The maximum time for which the termination of the actor system waits for the archive's threads.
@@ -472,16 +471,6 @@ public final class ArchiveNode {
         .or(bases::failure)
         .or(snapshots::failure)
         .map(ExceptionCauses::reasonOf);
-  }
-
-  /**
-   * Returns true if the last round of this node's {@link Archiver} failed, and this node has not
-   * seen the archive advance for more than 30 seconds. The delay keeps a leader election from
-   * counting as a failure.
-   */
-  public boolean isFailing() {
-    return segments.failure().isPresent()
-        && archiver.timeSinceProgress().compareTo(FAILING_AFTER) > 0;
   }
 
   public ArchiveStatus status() {
