@@ -22,13 +22,18 @@ jobs:
       DEBIAN_FRONTEND: noninteractive
       LANG: C.UTF-8
     steps:
-      - name: Install the JDK and Maven
+      - name: Install the basic tools
         run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends ca-certificates curl git maven openjdk-17-jdk procps unzip
+          apt-get install -y -qq --no-install-recommends ca-certificates curl git maven procps unzip
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: ./.github/actions/maven
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

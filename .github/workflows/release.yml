@@ -40,9 +40,10 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
           gpg-passphrase: MAVEN_GPG_PASSPHRASE
+      - uses: ./.github/actions/maven
       - name: Build, sign and check the bundle
         env:
           GPG_FINGERPRINT: ${{ vars.GPG_FINGERPRINT }}

@@ -28,8 +28,9 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: ./.github/actions/maven
       # A failure ends with the command that repeats it on this commit.
       - run: mvn -B -ntp -Psearch -Dsim.minutes="$MINUTES"
         env:

@@ -19,8 +19,9 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: ./.github/actions/maven
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
