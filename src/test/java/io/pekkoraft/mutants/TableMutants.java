@@ -80,8 +80,8 @@ final class TableMutants {
             Scenario.VIEW_CHANGE,
             edit(
                 RULES,
-                "LargeChangeRules.finish(build).orElseGet(() -> write.decideBy(rules))",
-                "write.decideBy(rules)")),
+                "LargeChangeRules.finish(build).orElseGet(() -> rules.decideWrite(write))",
+                "rules.decideWrite(write)")),
         mutant(
             "view: an export has the applied part of a large change",
             WHOLE,

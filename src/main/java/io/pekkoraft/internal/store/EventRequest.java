@@ -21,8 +21,15 @@ import org.apache.pekko.Done;
  * node that validates requests and proposes their changes to Raft in batches.
  *
  * <p>Each kind of request is a record, and belongs to one of four families: {@link EntityRequest},
- * {@link ProjectionRequest}, {@link GroupRead} and {@link WriterRead}. {@link RequestHandler}
- * explains how to add a kind.
+ * {@link ProjectionRequest}, {@link GroupRead} and {@link WriterRead}.
+ *
+ * <p>To add a kind of request, declare a record that implements the interface of its family, and
+ * add the record to the {@code permits} clause if the interface has one. The compiler then reports
+ * the {@code switch} that needs a case for the new kind: in {@code EntityRules} for an {@link
+ * EntityRequest}, in {@code GroupReads} for a {@link GroupRead}, and in {@code RequestDecider} for
+ * a {@link WriterRead}. Finally, add the kind to {@code RequestFormat}. {@code RequestFormatTest}
+ * fails until the kind has a serialization format. The kinds of {@link ProjectionRequest} are
+ * declared in {@code ProjectionRequests}, because projections are built on top of the store.
  *
  * <p>The comments in this file use the following terms:
  *
@@ -51,8 +58,14 @@ public sealed interface EventRequest<R> {
    */
   Workload workload();
 
-  /** Calls the method of {@code handler} that corresponds to this request's family. */
-  <T> T accept(RequestHandler<T> handler);
+  /**
+   * Returns {@code result} unchanged. A {@code switch} over several kinds of request yields an
+   * {@code Object}, so the compiler would accept a result of the wrong type. A case that passes its
+   * result through this method compiles only if the result has the type that the request declares.
+   */
+  default R asResult(R result) {
+    return result;
+  }
 
   /**
    * Returns true if the writer may delay its reply until a condition is met, as it does for a
@@ -114,14 +127,6 @@ public sealed interface EventRequest<R> {
    * workload, because a command of the entity is waiting for the reply.
    */
   sealed interface EntityRequest<R> extends IdRequest<R> {
-    /** Calls the method of {@code handler} that corresponds to this kind of request. */
-    <T> T decideBy(RequestHandler.OfEntity<T> handler);
-
-    @Override
-    default <T> T accept(RequestHandler<T> handler) {
-      return handler.entityRequest(this);
-    }
-
     @Override
     default Workload workload() {
       return Workload.WRITE;
@@ -193,12 +198,7 @@ public sealed interface EventRequest<R> {
    * built on top of the store, declares the kinds of this family and evaluates them. The writer
    * only queues these requests and commits their changes.
    */
-  non-sealed interface ProjectionRequest<R> extends EventRequest<R> {
-    @Override
-    default <T> T accept(RequestHandler<T> handler) {
-      return handler.projectionRequest(this);
-    }
-  }
+  non-sealed interface ProjectionRequest<R> extends EventRequest<R> {}
 
   /**
    * A request that changes the stored state of one projection. The writer processes the changes of
@@ -283,14 +283,6 @@ public sealed interface EventRequest<R> {
           LocateEvent,
           FindDeletions,
           FindSharedRemoval {
-    /** Calls the method of {@code handler} that corresponds to this kind of request. */
-    R answerBy(RequestHandler.OfGroupRead handler);
-
-    @Override
-    default <T> T accept(RequestHandler<T> handler) {
-      return handler.groupRead(this);
-    }
-
     @Override
     default Workload workload() {
       return Workload.QUERY;
@@ -303,14 +295,6 @@ public sealed interface EventRequest<R> {
    */
   sealed interface WriterRead<R> extends EventRequest<R>
       permits Watch, SweepRequests.ReadHeld, WaitRequests.WatchWaits {
-    /** Calls the method of {@code handler} that corresponds to this kind of request. */
-    R answerBy(RequestHandler.OfWriterRead handler);
-
-    @Override
-    default <T> T accept(RequestHandler<T> handler) {
-      return handler.writerRead(this);
-    }
-
     @Override
     default Workload workload() {
       return Workload.QUERY;
@@ -395,23 +379,13 @@ public sealed interface EventRequest<R> {
     }
 
     @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.append(this);
-    }
-
-    @Override
     public Workload workload() {
       return Workload.ofWrite(payloadBytes(), events.size());
     }
   }
 
   /** Reads an entity's highest sequence number and the revision of its durable state. */
-  record Describe(String persistenceId) implements EntityRead<IdSummary> {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.describe(this);
-    }
-  }
+  record Describe(String persistenceId) implements EntityRead<IdSummary> {}
 
   /**
    * Reads the data with which an entity's recovery starts: the newest snapshot that matches the
@@ -423,33 +397,18 @@ public sealed interface EventRequest<R> {
    * remaining events, including the large ones, are read with {@link Replay}.
    */
   record Recover(String persistenceId, SnapshotCriteria criteria)
-      implements EntityRead<LoadedEntity>, Load {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.recover(this);
-    }
-  }
+      implements EntityRead<LoadedEntity>, Load {}
 
   /**
    * Reads one page of an entity's events, with at most {@code max} events. Both sequence number
    * bounds are inclusive.
    */
   record Replay(String persistenceId, long fromSequenceNr, long toSequenceNr, long max)
-      implements EntityRead<EventPage>, Load {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.replay(this);
-    }
-  }
+      implements EntityRead<EventPage>, Load {}
 
   /** Reads the newest snapshot that matches the criteria. */
   record LoadSnapshot(String persistenceId, SnapshotCriteria criteria)
-      implements EntityRead<Optional<SnapshotRecord>>, Load {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.loadSnapshot(this);
-    }
-  }
+      implements EntityRead<Optional<SnapshotRecord>>, Load {}
 
   /**
    * Stores a snapshot, and replaces any existing snapshot with the same sequence number. The
@@ -469,11 +428,6 @@ public sealed interface EventRequest<R> {
     public long payloadBytes() {
       return snapshot.payload().bytes().size();
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.saveSnapshot(this);
-    }
   }
 
   /**
@@ -485,11 +439,6 @@ public sealed interface EventRequest<R> {
     public DeleteSnapshots(String persistenceId, SnapshotCriteria criteria) {
       this(persistenceId, criteria, UNFENCED);
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.deleteSnapshots(this);
-    }
   }
 
   /**
@@ -500,11 +449,6 @@ public sealed interface EventRequest<R> {
       implements Fenced<Done>, Housekeeping<Done> {
     public DeleteEvents(String persistenceId, long toSequenceNr) {
       this(persistenceId, toSequenceNr, UNFENCED);
-    }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.deleteEvents(this);
     }
   }
 
@@ -546,11 +490,6 @@ public sealed interface EventRequest<R> {
           UNFENCED,
           /* isRemoval= */ true);
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.deleteEntity(this);
-    }
   }
 
   /**
@@ -571,12 +510,7 @@ public sealed interface EventRequest<R> {
       Optional<Long> keptSnapshot,
       long firstKeptEvent,
       long repairedAt)
-      implements Fenced<Done>, Housekeeping<Done> {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.prune(this);
-    }
-  }
+      implements Fenced<Done>, Housekeeping<Done> {}
 
   /**
    * Resets the sequence numbers of an entity whose events are all deleted, or the revision of a
@@ -594,11 +528,6 @@ public sealed interface EventRequest<R> {
     public ResetNumbers(String persistenceId, long sequenceNr, long revision) {
       this(persistenceId, sequenceNr, revision, UNFENCED);
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.resetNumbers(this);
-    }
   }
 
   /**
@@ -613,11 +542,6 @@ public sealed interface EventRequest<R> {
       implements EntityRead<EntityInventory> {
     public Inspect(String persistenceId) {
       this(persistenceId, new SequenceRange(1, 0));
-    }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.inspect(this);
     }
 
     @Override
@@ -654,11 +578,6 @@ public sealed interface EventRequest<R> {
     }
 
     @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.replaceEvent(this);
-    }
-
-    @Override
     public Workload workload() {
       return Workload.LARGE_WRITE;
     }
@@ -671,12 +590,7 @@ public sealed interface EventRequest<R> {
    * request leaves no {@link DeletionMark}s, which would tell projections that they have missed
    * events.
    */
-  record Purge(String persistenceId) implements Housekeeping<Boolean> {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.purge(this);
-    }
-  }
+  record Purge(String persistenceId) implements Housekeeping<Boolean> {}
 
   /**
    * Atomically restores the data of a deleted entity. The events are assigned new offsets, and
@@ -707,11 +621,6 @@ public sealed interface EventRequest<R> {
     }
 
     @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.undelete(this);
-    }
-
-    @Override
     public Workload workload() {
       return Workload.LARGE_WRITE;
     }
@@ -735,20 +644,10 @@ public sealed interface EventRequest<R> {
     public Sweep(String persistenceId) {
       this(persistenceId, Optional.empty());
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.sweep(this);
-    }
   }
 
   /** Reads the durable state of an entity. */
-  record LoadState(String persistenceId) implements EntityRead<Optional<StateRecord>>, Load {
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.loadState(this);
-    }
-  }
+  record LoadState(String persistenceId) implements EntityRead<Optional<StateRecord>>, Load {}
 
   /**
    * Stores a durable state, which may be larger than the size limit of a Raft command. The request
@@ -783,11 +682,6 @@ public sealed interface EventRequest<R> {
     public long payloadBytes() {
       return state.payload().map(payload -> payload.bytes().size()).orElse(0);
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.saveState(this);
-    }
   }
 
   /**
@@ -798,11 +692,6 @@ public sealed interface EventRequest<R> {
       implements Fenced<Done> {
     public DeleteState(String persistenceId, long revision, long writeId) {
       this(persistenceId, revision, writeId, UNFENCED);
-    }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.deleteState(this);
     }
   }
 
@@ -819,12 +708,7 @@ public sealed interface EventRequest<R> {
    * @param limit the maximum number of ids. A result with fewer ids is the last page
    */
   record ListIds(int slice, int lastSlice, String prefix, String after, int limit)
-      implements GroupRead<List<IdSummary>> {
-    @Override
-    public List<IdSummary> answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.listIds(this);
-    }
-  }
+      implements GroupRead<List<IdSummary>> {}
 
   /**
    * Lists the application's namespaces that contain at least one persistence id, even if that
@@ -834,12 +718,7 @@ public sealed interface EventRequest<R> {
    * @param slice the first slice to search
    * @param lastSlice the last slice to search, which must belong to the same event group
    */
-  record ListNamespaces(int slice, int lastSlice) implements GroupRead<List<String>> {
-    @Override
-    public List<String> answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.listNamespaces(this);
-    }
-  }
+  record ListNamespaces(int slice, int lastSlice) implements GroupRead<List<String>> {}
 
   /**
    * Finds the offsets that an event group assigned at or after the time {@code micros}, for a query
@@ -862,12 +741,7 @@ public sealed interface EventRequest<R> {
    */
   record FindTime(
       int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
-      implements GroupRead<TimeRanges> {
-    @Override
-    public TimeRanges answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.findTime(this);
-    }
-  }
+      implements GroupRead<TimeRanges> {}
 
   /**
    * Reads one page of a feed, which is the ordered sequence of entries that one query reads. The
@@ -946,11 +820,6 @@ public sealed interface EventRequest<R> {
               new Fetch(
                   slice, feed, rest, seen, page.readTo(), to, bytes, isForProjection, removedTo));
     }
-
-    @Override
-    public FeedPage answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.fetch(this);
-    }
   }
 
   /**
@@ -998,11 +867,6 @@ public sealed interface EventRequest<R> {
 
     public static Watch until(int slice, long watermark) {
       return new Watch(slice, Long.MAX_VALUE, watermark, true);
-    }
-
-    @Override
-    public GroupProgress answerBy(RequestHandler.OfWriterRead handler) {
-      return handler.watch(this);
     }
   }
 }

@@ -35,12 +35,7 @@ public final class FeedRequests {
    * @param slice any slice of the group to ask
    */
   public record FindDeletions(int slice, List<NeededEvents> needed, boolean mayBeStale)
-      implements GroupRead<List<SweptEvent>> {
-    @Override
-    public List<SweptEvent> answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.findDeletions(this);
-    }
-  }
+      implements GroupRead<List<SweptEvent>> {}
 
   /**
    * A request that asks whether any entity that was removed within a range of offsets had events
@@ -57,12 +52,7 @@ public final class FeedRequests {
    * @param upTo the upper bound for the offset of the removal, inclusive
    */
   public record FindSharedRemoval(int slice, Feed tag, List<Feed> otherTags, long after, long upTo)
-      implements GroupRead<Boolean> {
-    @Override
-    public Boolean answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.findSharedRemoval(this);
-    }
-  }
+      implements GroupRead<Boolean> {}
 
   /**
    * A request that finds one event group's part of a {@link SourceBacklog}: the entries that a
@@ -71,12 +61,7 @@ public final class FeedRequests {
    * @param slice any slice of the group to ask
    */
   public record FindBacklog(int slice, List<Position> positions, long upTo, boolean mayBeStale)
-      implements GroupRead<SourceBacklog> {
-    @Override
-    public SourceBacklog answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.findBacklog(this);
-    }
-  }
+      implements GroupRead<SourceBacklog> {}
 
   /**
    * A request that finds the offset and the tags of an event. Together with the persistence id,
@@ -87,11 +72,6 @@ public final class FeedRequests {
     @Override
     public int slice() {
       return Slices.sliceOf(persistenceId);
-    }
-
-    @Override
-    public EventPlace answerBy(RequestHandler.OfGroupRead handler) {
-      return handler.locateEvent(this);
     }
   }
 

@@ -59,11 +59,6 @@ public final class ImportRequests {
     public String persistenceId() {
       return "@:slice/" + slice;
     }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.importSlice(this);
-    }
   }
 
   /**
@@ -87,11 +82,6 @@ public final class ImportRequests {
       } else if (firstOffset != 0) {
         Offsets.requireImportable(firstOffset, persistenceId);
       }
-    }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
-      return handler.importHead(this);
     }
   }
 }

@@ -47,11 +47,6 @@ public final class SweepRequests {
     public boolean mayBeStale() {
       return awaitedTo == 0;
     }
-
-    @Override
-    public Held answerBy(RequestHandler.OfWriterRead handler) {
-      return handler.readHeld(this);
-    }
   }
 
   /**

@@ -57,10 +57,5 @@ public final class WaitRequests {
     public boolean waits() {
       return true;
     }
-
-    @Override
-    public Boolean answerBy(RequestHandler.OfWriterRead handler) {
-      return handler.watchWaits(this);
-    }
   }
 }

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.ProjectionRequestHandler;
+import io.pekkoraft.internal.projection.state.ProjectionReadHandler;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.PageSource;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
@@ -27,7 +27,7 @@ import java.util.Optional;
  * data comes from the given build, which is one set of the projection's offsets and rows: see
  * {@link StoredBuild}.
  */
-record ProjectionReadRules(StoredBuild build) implements ProjectionRequestHandler.OfRead {
+record ProjectionReadRules(StoredBuild build) implements ProjectionReadHandler {
   @Override
   public ProjectionState readProjection(ReadProjection request) {
     return build.state(request.key());

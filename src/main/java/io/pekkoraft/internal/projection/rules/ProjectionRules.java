@@ -3,7 +3,6 @@ package io.pekkoraft.internal.projection.rules;
 import static io.pekkoraft.internal.store.schema.RequestRules.result;
 
 import io.pekkoraft.internal.projection.state.ProjectionHolds;
-import io.pekkoraft.internal.projection.state.ProjectionRequestHandler;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
@@ -48,7 +47,7 @@ import org.apache.pekko.Done;
  * remaining batches are applied before any other write to the same projection: see {@link
  * LargeChangeRules}.
  */
-public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<RequestDecision<?>> {
+public final class ProjectionRules {
   /** The interface through which the writers of the event store call these rules. */
   public static final ProjectionDecider DECIDER = new Decider();
 
@@ -61,7 +60,7 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
   private static RequestDecision<?> decide(Write<?> write, ReadHandle store) {
     var build = new StoredBuild(write.name(), write.inBuild(), store);
     var rules = new ProjectionRules(build);
-    return LargeChangeRules.finish(build).orElseGet(() -> write.decideBy(rules));
+    return LargeChangeRules.finish(build).orElseGet(() -> rules.decideWrite(write));
   }
 
   private static RequestDecision<?> decide(Read<?> read, ReadHandle store) {
@@ -82,8 +81,28 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
         .orElseGet(() -> new ProjectionRules(served).builds().sweep());
   }
 
-  @Override
-  public RequestDecision<?> commit(Commit commit) {
+  private RequestDecision<?> decideWrite(Write<?> request) {
+    return switch (request) {
+      case Commit commit -> commit(commit);
+      case ClaimSlices claim ->
+          build.is(claim.buildNumber()) ? instances().claim(claim.key()) : result(Done.done());
+      case RetireInstance retire -> retireInstance(retire);
+      case Backfill backfill -> backfill(backfill);
+      case OrderSkip skip -> orderSkip(skip);
+      case ChangeRebuild change -> builds().decide(change);
+      case Clear clear -> builds().clear(clear);
+      case Register register -> new RegistrationRules(build).register(register);
+      case RollBack rollBack -> new RegistrationRules(build).rollBack(rollBack);
+      case FixStart start -> new GapRules(build).fixStart(start);
+      case RecordRejection rejection -> new RejectionRules(build).record(rejection);
+      case RecordGap gap -> new GapRules(build).recordGap(gap);
+      case ChangeConsent change -> new GapRules(build).changeConsent(change);
+      case SetPaused pause -> new PauseRules(build).setPaused(pause);
+      case ImportProjection imported -> new ImportRules(build).importProjection(imported);
+    };
+  }
+
+  private RequestDecision<?> commit(Commit commit) {
     var instance = commit.transaction().flatMap(Transaction::instance);
     var isPaused = instance.filter(build::isPaused).isPresent();
     var isFrozen = build.header().isFrozen() && !commit.offsets().isEmpty();
@@ -95,80 +114,22 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
     return isOfOperator ? instances().settingOffsets(commit, decision) : decision;
   }
 
-  @Override
-  public RequestDecision<?> claimSlices(ClaimSlices request) {
-    return build.is(request.buildNumber()) ? instances().claim(request.key()) : result(Done.done());
-  }
-
-  @Override
-  public RequestDecision<?> retireInstance(RetireInstance request) {
+  private RequestDecision<?> retireInstance(RetireInstance request) {
     return build.is(request.buildNumber())
         ? new RejectionRules(build).retiring(request.key(), instances().retire(request))
         : result(false);
   }
 
-  @Override
-  public RequestDecision<?> backfill(Backfill request) {
+  private RequestDecision<?> backfill(Backfill request) {
     return build.is(request.buildNumber())
         ? CommitRules.decide(request, build.keys(), build.view().orElseThrow(), build.store())
         : result(false);
   }
 
-  @Override
-  public RequestDecision<?> orderSkip(OrderSkip request) {
+  private RequestDecision<?> orderSkip(OrderSkip request) {
     return build.is(request.inBuild())
         ? new SkipRules(build.keys(), build.store()).order(request.instance(), request.offset())
         : result(false);
-  }
-
-  @Override
-  public RequestDecision<?> changeRebuild(ChangeRebuild request) {
-    return builds().decide(request);
-  }
-
-  @Override
-  public RequestDecision<?> clear(Clear request) {
-    return builds().clear(request);
-  }
-
-  @Override
-  public RequestDecision<?> register(Register request) {
-    return new RegistrationRules(build).register(request);
-  }
-
-  @Override
-  public RequestDecision<?> rollBack(RollBack request) {
-    return new RegistrationRules(build).rollBack(request);
-  }
-
-  @Override
-  public RequestDecision<?> fixStart(FixStart request) {
-    return new GapRules(build).fixStart(request);
-  }
-
-  @Override
-  public RequestDecision<?> recordRejection(RecordRejection request) {
-    return new RejectionRules(build).record(request);
-  }
-
-  @Override
-  public RequestDecision<?> recordGap(RecordGap request) {
-    return new GapRules(build).recordGap(request);
-  }
-
-  @Override
-  public RequestDecision<?> changeConsent(ChangeConsent request) {
-    return new GapRules(build).changeConsent(request);
-  }
-
-  @Override
-  public RequestDecision<?> setPaused(SetPaused request) {
-    return new PauseRules(build).setPaused(request);
-  }
-
-  @Override
-  public RequestDecision<?> importProjection(ImportProjection request) {
-    return new ImportRules(build).importProjection(request);
   }
 
   private InstanceRules instances() {
@@ -182,16 +143,13 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
   private static final class Decider implements ProjectionDecider {
     @Override
     public RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle) {
-      if (request instanceof Write<?> write) {
-        return ProjectionRules.decide(write, handle);
-      } else if (request instanceof Read<?> read) {
-        return ProjectionRules.decide(read, handle);
-      } else if (request instanceof ListProjections) {
-        return result(StoredBuild.list(handle));
-      } else if (request instanceof ListUnswept) {
-        return result(StoredBuild.listUnswept(handle));
-      }
-      throw new IllegalArgumentException("There is no rule for " + request + ".");
+      return switch (request) {
+        case Write<?> write -> ProjectionRules.decide(write, handle);
+        case Read<?> read -> ProjectionRules.decide(read, handle);
+        case ListProjections _ -> result(StoredBuild.list(handle));
+        case ListUnswept _ -> result(StoredBuild.listUnswept(handle));
+        default -> throw new IllegalArgumentException("There is no rule for " + request + ".");
+      };
     }
 
     @Override

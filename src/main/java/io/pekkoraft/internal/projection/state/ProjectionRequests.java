@@ -33,6 +33,11 @@ import org.apache.pekko.Done;
  * identify the state on which they are based, such as a build number or the revision of an offset,
  * and have no effect if that state has changed.
  *
+ * <p>A new kind of {@link Write} needs a case in {@code ProjectionRules}, and a new kind of {@link
+ * Read} needs a method in {@link ProjectionReadHandler}. The compiler checks both. Every kind of
+ * request also needs a serialization format in {@code ProjectionRequestFormat}, and {@code
+ * RequestFormatTest} fails until that format exists.
+ *
  * <p>The comments in this class use these terms:
  *
  * <ul>
@@ -75,9 +80,6 @@ public final class ProjectionRequests {
     default long inBuild() {
       return SERVED;
     }
-
-    /** Calls the method of {@code handler} for the kind of this request. */
-    <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler);
   }
 
   /** A request that reads one projection. */
@@ -91,7 +93,7 @@ public final class ProjectionRequests {
     }
 
     /** Calls the method of {@code handler} for the kind of this request. */
-    R answerBy(ProjectionRequestHandler.OfRead handler);
+    R answerBy(ProjectionReadHandler handler);
   }
 
   /**
@@ -148,11 +150,6 @@ public final class ProjectionRequests {
     public long inBuild() {
       return buildNumber;
     }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.register(this);
-    }
   }
 
   /**
@@ -167,11 +164,6 @@ public final class ProjectionRequests {
     @Override
     public long inBuild() {
       return buildNumber;
-    }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.claimSlices(this);
     }
   }
 
@@ -190,12 +182,7 @@ public final class ProjectionRequests {
    */
   public record RetireInstance(
       String name, @JsonProperty("generation") long buildNumber, String key, long basedOn)
-      implements Write<Boolean> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.retireInstance(this);
-    }
-  }
+      implements Write<Boolean> {}
 
   /**
    * The response to {@link Register}.
@@ -282,11 +269,6 @@ public final class ProjectionRequests {
         }
       }
       return Optional.of(moved);
-    }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.commit(this);
     }
   }
 
@@ -464,7 +446,6 @@ public final class ProjectionRequests {
       List<IndexedRow> rows,
       Optional<Bytes> next)
       implements Write<Boolean> {
-
     @Override
     public long inBuild() {
       return buildNumber;
@@ -486,11 +467,6 @@ public final class ProjectionRequests {
     public Optional<List<InstanceOffset>> movedOffsets() {
       return Optional.of(List.of());
     }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.backfill(this);
-    }
   }
 
   public record IndexedRow(String key, long revision, List<Bytes> indexKeys) {}
@@ -504,12 +480,7 @@ public final class ProjectionRequests {
    *     does nothing if another pause state is now in effect
    */
   public record SetPaused(String name, Optional<String> key, boolean isPaused, long basedOn)
-      implements Write<Boolean> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.setPaused(this);
-    }
-  }
+      implements Write<Boolean> {}
 
   /**
    * Starts, advances or cancels the rebuild of a view. The result is the projection's header
@@ -552,11 +523,6 @@ public final class ProjectionRequests {
        */
       FINISH
     }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.changeRebuild(this);
-    }
   }
 
   /**
@@ -569,12 +535,7 @@ public final class ProjectionRequests {
    *     recorded a higher version is left unchanged, so that a late request does not affect a newer
    *     deployment
    */
-  public record RollBack(String name, int version) implements Write<Done> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.rollBack(this);
-    }
-  }
+  public record RollBack(String name, int version) implements Write<Done> {}
 
   /**
    * Discards the served build with all its rows and offsets, and cancels any rebuild in progress.
@@ -585,12 +546,7 @@ public final class ProjectionRequests {
    *     which the projection processes all events again
    */
   public record Clear(String name, @JsonProperty("generation") long buildNumber, boolean drops)
-      implements Write<Done> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.clear(this);
-    }
-  }
+      implements Write<Done> {}
 
   /**
    * Reads the state of a projection.
@@ -603,7 +559,7 @@ public final class ProjectionRequests {
   public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
       implements Read<ProjectionState> {
     @Override
-    public ProjectionState answerBy(ProjectionRequestHandler.OfRead handler) {
+    public ProjectionState answerBy(ProjectionReadHandler handler) {
       return handler.readProjection(this);
     }
   }
@@ -641,12 +597,7 @@ public final class ProjectionRequests {
    */
   public record OrderSkip(
       String name, @JsonProperty("inGeneration") long inBuild, String instance, String offset)
-      implements Write<Boolean> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.orderSkip(this);
-    }
-  }
+      implements Write<Boolean> {}
 
   /**
    * Reads the stored list of the envelopes that a build has skipped, in no particular order. The
@@ -655,7 +606,7 @@ public final class ProjectionRequests {
   public record ReadSkips(String name, @JsonProperty("inGeneration") long inBuild)
       implements Read<List<SkipRecord>>, Load {
     @Override
-    public List<SkipRecord> answerBy(ProjectionRequestHandler.OfRead handler) {
+    public List<SkipRecord> answerBy(ProjectionReadHandler handler) {
       return handler.readSkips(this);
     }
   }
@@ -688,7 +639,7 @@ public final class ProjectionRequests {
     }
 
     @Override
-    public WaitReply answerBy(ProjectionRequestHandler.OfRead handler) {
+    public WaitReply answerBy(ProjectionReadHandler handler) {
       return handler.awaitView(this);
     }
   }
@@ -735,12 +686,7 @@ public final class ProjectionRequests {
    */
   public record RecordGap(
       String name, @JsonProperty("generation") long buildNumber, boolean isAccepted)
-      implements Write<Done> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.recordGap(this);
-    }
-  }
+      implements Write<Done> {}
 
   /**
    * Stores the <em>start</em> of a tag or entity type that a build is about to read. The start is
@@ -764,12 +710,7 @@ public final class ProjectionRequests {
       @JsonProperty("inGeneration") long inBuild,
       ProjectionGap.Start start,
       long basedOn)
-      implements Write<Done> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.fixStart(this);
-    }
-  }
+      implements Write<Done> {}
 
   /**
    * Records that an instance of a view could not start because of a gap, so that readers get an
@@ -779,12 +720,7 @@ public final class ProjectionRequests {
    */
   public record RecordRejection(
       String name, @JsonProperty("inGeneration") long inBuild, ProjectionGap.Rejection rejection)
-      implements Write<Done> {
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.recordRejection(this);
-    }
-  }
+      implements Write<Done> {}
 
   /**
    * Records the advance consent to a gap that a build may turn out to have, or converts that
@@ -805,11 +741,6 @@ public final class ProjectionRequests {
        */
       USE
     }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.changeConsent(this);
-    }
   }
 
   /**
@@ -826,7 +757,7 @@ public final class ProjectionRequests {
     }
 
     @Override
-    public RowPage answerBy(ProjectionRequestHandler.OfRead handler) {
+    public RowPage answerBy(ProjectionReadHandler handler) {
       return handler.readRows(this);
     }
 
@@ -864,7 +795,7 @@ public final class ProjectionRequests {
     }
 
     @Override
-    public Optional<RowPage> answerBy(ProjectionRequestHandler.OfRead handler) {
+    public Optional<RowPage> answerBy(ProjectionReadHandler handler) {
       return handler.readRowsWithoutQuorum(this);
     }
 
@@ -890,7 +821,7 @@ public final class ProjectionRequests {
   public record ScanRows(String name, @JsonProperty("inGeneration") long inBuild, List<Scan> scans)
       implements Read<List<RowPage>>, Load {
     @Override
-    public List<RowPage> answerBy(ProjectionRequestHandler.OfRead handler) {
+    public List<RowPage> answerBy(ProjectionReadHandler handler) {
       return handler.scanRows(this);
     }
 
@@ -951,7 +882,7 @@ public final class ProjectionRequests {
       String name, @JsonProperty("inGeneration") long inBuild, String table, boolean isFromEnd)
       implements Read<RowSample>, Load {
     @Override
-    public RowSample answerBy(ProjectionRequestHandler.OfRead handler) {
+    public RowSample answerBy(ProjectionReadHandler handler) {
       return handler.sampleRows(this);
     }
   }
@@ -975,11 +906,6 @@ public final class ProjectionRequests {
     @Override
     public String name() {
       return state.name();
-    }
-
-    @Override
-    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
-      return handler.importProjection(this);
     }
   }
 }

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.store.EventRequest.DeleteState;
 import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.EventRequest.EntityRequest;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.store.EventRequest.LoadState;
@@ -25,7 +26,6 @@ import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.LoadedEntity;
-import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.function.Supplier;
@@ -39,22 +39,41 @@ import java.util.function.Supplier;
  * @param holds a function that returns the {@link DeletionHolds}, which decide which deleted events
  *     must be retained because projections have not processed them yet
  */
-record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<DeletionHolds> holds)
-    implements RequestHandler.OfEntity<RequestDecision<?>> {
-  @Override
-  public RequestDecision<?> append(Append request) {
+record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<DeletionHolds> holds) {
+  RequestDecision<?> decide(EntityRequest<?> request) {
+    return switch (request) {
+      case Append append -> append(append);
+      case Describe _ -> result(head.summary(id));
+      case Recover recover -> recover(recover);
+      case Replay replay -> result(EventRules.replay(replay, head, handle));
+      case LoadSnapshot load -> result(SnapshotRules.load(id, load.criteria(), head, handle));
+      case SaveSnapshot save -> saveSnapshot(save);
+      case DeleteSnapshots delete -> deleteSnapshots(delete);
+      case DeleteEvents delete -> deleteEvents(delete);
+      case DeleteEntity delete -> deletion(holds).ofEntity(delete);
+      case Prune prune -> deletion(holds).prune(prune);
+      case ResetNumbers reset -> deletion(holds).reset(reset);
+      case Inspect inspect -> result(new EntityInspection(id, head, handle).read(inspect.events()));
+      case ReplaceEvent replace -> ReplacementRules.decide(replace, head, handle);
+      case Purge _ -> deletion(() -> DeletionHolds.EXPIRED).purge();
+      case Undelete undelete -> Undeletion.decide(undelete, head, handle);
+      case Sweep sweep -> deletion(() -> sweep.holds().orElseGet(holds)).resume();
+      case LoadState _ ->
+          result(DurableStateRules.read(id, head, handle).map(stored -> stored.load(handle)));
+      case SaveState save -> DurableStateRules.save(save, head, handle);
+      case DeleteState delete -> deleteState(delete);
+      case ImportSlice slice -> HistoryImport.decide(slice);
+      case ImportHead imported -> HistoryImport.decide(imported, head);
+    };
+  }
+
+  private RequestDecision<?> append(Append request) {
     return EventRules.follows(request, head)
         ? EventRules.appendLarge(request, head)
         : result(EventRules.requireRepetition(request, head, handle));
   }
 
-  @Override
-  public RequestDecision<?> describe(Describe request) {
-    return result(head.summary(id));
-  }
-
-  @Override
-  public RequestDecision<?> recover(Recover request) {
+  private RequestDecision<?> recover(Recover request) {
     var snapshot = SnapshotRules.load(id, request.criteria(), head, handle);
     var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
     var page =
@@ -62,99 +81,25 @@ record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<Delet
     return result(new LoadedEntity(snapshot, page, RepairFence.repairedAt(new Keys(id), handle)));
   }
 
-  @Override
-  public RequestDecision<?> replay(Replay request) {
-    return result(EventRules.replay(request, head, handle));
-  }
-
-  @Override
-  public RequestDecision<?> loadSnapshot(LoadSnapshot request) {
-    return result(SnapshotRules.load(id, request.criteria(), head, handle));
-  }
-
-  @Override
-  public RequestDecision<?> saveSnapshot(SaveSnapshot request) {
+  private RequestDecision<?> saveSnapshot(SaveSnapshot request) {
     RepairFence.requireCurrent(request, handle);
     return SnapshotRules.save(request, head, handle);
   }
 
-  @Override
-  public RequestDecision<?> deleteSnapshots(DeleteSnapshots request) {
+  private RequestDecision<?> deleteSnapshots(DeleteSnapshots request) {
     RepairFence.requireCurrent(request, handle);
     return SnapshotRules.delete(request, handle);
   }
 
-  @Override
-  public RequestDecision<?> deleteEvents(DeleteEvents request) {
+  private RequestDecision<?> deleteEvents(DeleteEvents request) {
     RepairFence.requireCurrent(request, handle);
     return deletion(holds).ofEvents(request.toSequenceNr());
   }
 
-  @Override
-  public RequestDecision<?> deleteEntity(DeleteEntity request) {
-    return deletion(holds).ofEntity(request);
-  }
-
-  @Override
-  public RequestDecision<?> prune(Prune request) {
-    return deletion(holds).prune(request);
-  }
-
-  @Override
-  public RequestDecision<?> resetNumbers(ResetNumbers request) {
-    return deletion(holds).reset(request);
-  }
-
-  @Override
-  public RequestDecision<?> inspect(Inspect request) {
-    return result(new EntityInspection(id, head, handle).read(request.events()));
-  }
-
-  @Override
-  public RequestDecision<?> replaceEvent(ReplaceEvent request) {
-    return ReplacementRules.decide(request, head, handle);
-  }
-
-  @Override
-  public RequestDecision<?> purge(Purge request) {
-    return deletion(() -> DeletionHolds.EXPIRED).purge();
-  }
-
-  @Override
-  public RequestDecision<?> undelete(Undelete request) {
-    return Undeletion.decide(request, head, handle);
-  }
-
-  @Override
-  public RequestDecision<?> sweep(Sweep request) {
-    return deletion(() -> request.holds().orElseGet(holds)).resume();
-  }
-
-  @Override
-  public RequestDecision<?> loadState(LoadState request) {
-    return result(DurableStateRules.read(id, head, handle).map(stored -> stored.load(handle)));
-  }
-
-  @Override
-  public RequestDecision<?> saveState(SaveState request) {
-    return DurableStateRules.save(request, head, handle);
-  }
-
-  @Override
-  public RequestDecision<?> deleteState(DeleteState request) {
+  private RequestDecision<?> deleteState(DeleteState request) {
     RepairFence.requireCurrent(request, handle);
     return DurableStateRules.save(
         DurableStateRules.tombstone(id, request.revision(), request.writeId()), head, handle);
-  }
-
-  @Override
-  public RequestDecision<?> importSlice(ImportSlice request) {
-    return HistoryImport.decide(request);
-  }
-
-  @Override
-  public RequestDecision<?> importHead(ImportHead request) {
-    return HistoryImport.decide(request, head);
   }
 
   private DeletionRules deletion(Supplier<DeletionHolds> heldBy) {

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.store.schema;
 
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.FindTime;
+import io.pekkoraft.internal.store.EventRequest.GroupRead;
 import io.pekkoraft.internal.store.EventRequest.ListIds;
 import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
-import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedRequests.EventPlace;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
@@ -12,21 +12,31 @@ import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.FeedRequests.SweptEvent;
 import io.pekkoraft.internal.store.IdSummary;
-import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SourceBacklog;
-import io.pekkoraft.internal.store.TimeRanges;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Answers the {@code EventRequest.GroupRead} requests, which read stored data of an event group,
- * for example to list persistence ids or to fetch a page for a query. An event group is a Raft
- * group that stores a share of the event store's entities.
+ * Answers the {@link GroupRead} requests, which read stored data of an event group, for example to
+ * list persistence ids or to fetch a page for a query. An event group is a Raft group that stores a
+ * share of the event store's entities.
  */
-public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
-  @Override
-  public List<IdSummary> listIds(ListIds request) {
+public record GroupReads(ReadHandle handle) {
+  Object answer(GroupRead<?> request) {
+    return switch (request) {
+      case ListIds list -> list.asResult(listIds(list));
+      case ListNamespaces list -> list.asResult(NamespaceScan.read(list, handle));
+      case FindTime find -> find.asResult(TimeSearch.read(find, handle));
+      case Fetch fetch -> fetch.asResult(FeedScan.read(fetch, handle));
+      case FindBacklog find -> find.asResult(findBacklog(find));
+      case LocateEvent locate -> locate.asResult(locateEvent(locate));
+      case FindDeletions find -> find.asResult(findDeletions(find));
+      case FindSharedRemoval find -> find.asResult(RemovalMarks.findShared(find, handle));
+    };
+  }
+
+  private List<IdSummary> listIds(ListIds request) {
     var ids = new ArrayList<IdSummary>();
     for (var slice = request.slice();
         slice <= request.lastSlice() && ids.size() < request.limit();
@@ -47,38 +57,15 @@ public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRea
     return ids;
   }
 
-  @Override
-  public List<String> listNamespaces(ListNamespaces request) {
-    return NamespaceScan.read(request, handle);
-  }
-
-  @Override
-  public TimeRanges findTime(FindTime request) {
-    return TimeSearch.read(request, handle);
-  }
-
-  @Override
-  public FeedPage fetch(Fetch request) {
-    return FeedScan.read(request, handle);
-  }
-
-  @Override
   public SourceBacklog findBacklog(FindBacklog request) {
     return BacklogScanner.find(request, handle);
   }
 
-  @Override
   public EventPlace locateEvent(LocateEvent request) {
     return BacklogScanner.locate(request, handle);
   }
 
-  @Override
   public List<SweptEvent> findDeletions(FindDeletions request) {
     return DeletionMarks.find(request, handle);
-  }
-
-  @Override
-  public boolean findSharedRemoval(FindSharedRemoval request) {
-    return RemovalMarks.findShared(request, handle);
   }
 }

@@ -14,7 +14,6 @@ import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import io.pekkoraft.internal.store.ProjectionIds;
-import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.internal.store.Workload;
@@ -26,6 +25,7 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * The entry point to the rules that determine the results of requests to an event group, and the
@@ -198,8 +198,15 @@ public final class RequestRules {
       boolean isOnlyGroup) {
     try {
       SizeLimit.check(request);
-      return request.accept(new Families(handle, projections, isOnlyGroup));
-
+      return switch (request) {
+        case EntityRequest<?> ofEntity ->
+            decideForEntity(ofEntity, handle, projections, isOnlyGroup);
+        case ProjectionRequest<?> ofProjection ->
+            withoutHead(projections.decide(ofProjection, handle));
+        case GroupRead<?> read -> withoutHead(result(new GroupReads(handle).answer(read)));
+        case WriterRead<?> _ ->
+            throw new IllegalArgumentException("Only a writer can answer " + request + ".");
+      };
     } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
       return withoutHead(refusal(refusal));
     } catch (StoreException diskFailure) {
@@ -220,53 +227,32 @@ public final class RequestRules {
     };
   }
 
-  /**
-   * Dispatches a request to the rules for its family: entity requests, projection requests or reads
-   * of the whole group.
-   */
-  private record Families(ReadHandle handle, ProjectionDecider projections, boolean isOnlyGroup)
-      implements RequestHandler<Decided> {
-    @Override
-    public Decided entityRequest(EntityRequest<?> request) {
-      var id = request.persistenceId();
-      var projection = ProjectionIds.nameOf(id);
-      if (projection.isPresent()) {
-        if (request instanceof Sweep) {
-          return withoutHead(projections.sweep(projection.get(), handle));
-        }
-        // A projection can keep its offsets and the rows of its read model in the event store,
-        // under a reserved persistence id. The only entity request that is allowed for this id is a
-        // sweep, which removes deleted keys in the background. Both entities and projections mark a
-        // pending sweep with a key that is derived from the id. An entity request such as a purge
-        // would remove the projection's mark, and the projection's deleted rows would then not be
-        // swept.
-        throw new SequenceConflict(id + " is a projection, not an entity.");
+  private static Decided decideForEntity(
+      EntityRequest<?> request,
+      ReadHandle handle,
+      ProjectionDecider projections,
+      boolean isOnlyGroup) {
+    var id = request.persistenceId();
+    var projection = ProjectionIds.nameOf(id);
+    if (projection.isPresent()) {
+      if (request instanceof Sweep) {
+        return withoutHead(projections.sweep(projection.get(), handle));
       }
-      var head = EntityHead.require(handle, id);
-      var decision =
-          decideFromHead(request, head)
-              .orElseGet(() -> request.decideBy(new EntityRules(id, head, handle, this::holds)));
-      return new Decided(decision, Optional.of(head));
+      // A projection can keep its offsets and the rows of its read model in the event store,
+      // under a reserved persistence id. The only entity request that is allowed for this id is a
+      // sweep, which removes deleted keys in the background. Both entities and projections mark a
+      // pending sweep with a key that is derived from the id. An entity request such as a purge
+      // would remove the projection's mark, and the projection's deleted rows would then not be
+      // swept.
+      throw new SequenceConflict(id + " is a projection, not an entity.");
     }
-
-    private DeletionHolds holds() {
-      return isOnlyGroup ? projections.holds(handle) : DeletionHolds.UNKNOWN;
-    }
-
-    @Override
-    public Decided projectionRequest(ProjectionRequest<?> request) {
-      return withoutHead(projections.decide(request, handle));
-    }
-
-    @Override
-    public Decided groupRead(GroupRead<?> request) {
-      return withoutHead(result(request.answerBy(new GroupReads(handle))));
-    }
-
-    @Override
-    public Decided writerRead(WriterRead<?> request) {
-      throw new IllegalArgumentException("Only a writer can answer " + request + ".");
-    }
+    var head = EntityHead.require(handle, id);
+    Supplier<DeletionHolds> holds =
+        () -> isOnlyGroup ? projections.holds(handle) : DeletionHolds.UNKNOWN;
+    var decision =
+        decideFromHead(request, head)
+            .orElseGet(() -> new EntityRules(id, head, handle, holds).decide(request));
+    return new Decided(decision, Optional.of(head));
   }
 
   private static Decided withoutHead(RequestDecision<?> decision) {

@@ -3,9 +3,6 @@ package io.pekkoraft.internal.store.writer;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
-import io.pekkoraft.internal.store.GroupProgress;
-import io.pekkoraft.internal.store.RequestHandler;
-import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import io.pekkoraft.internal.store.schema.EntityHead;
@@ -29,7 +26,7 @@ import java.util.function.Consumer;
  * decision on the stored data (see {@link StoreReads}), and the decision returns to the actor as a
  * message.
  */
-final class RequestDecider implements RequestHandler.OfWriterRead {
+final class RequestDecider {
   private final HeadCache heads;
   private final StoreReads reads;
   private final PendingWatches watches;
@@ -66,7 +63,7 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
 
   private Optional<RequestDecision<?>> decideFromMemory(WriterRequest job) {
     if (job.request instanceof WriterRead<?> read) {
-      return Optional.of(change -> read.answerBy(this));
+      return Optional.of(change -> answer(read));
     }
     return job.request instanceof IdRequest<?> request
         ? heads
@@ -75,19 +72,12 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
         : Optional.empty();
   }
 
-  @Override
-  public GroupProgress watch(Watch request) {
-    return watches.progress(request);
-  }
-
-  @Override
-  public Held readHeld(ReadHeld request) {
-    return sweeper.answer(request);
-  }
-
-  @Override
-  public boolean watchWaits(WatchWaits request) {
-    return waits.hasReaders(request.name());
+  private Object answer(WriterRead<?> request) {
+    return switch (request) {
+      case Watch watch -> watch.asResult(watches.progress(watch));
+      case ReadHeld read -> read.asResult(sweeper.answer(read));
+      case WatchWaits watch -> watch.asResult(waits.hasReaders(watch.name()));
+    };
   }
 
   /**
