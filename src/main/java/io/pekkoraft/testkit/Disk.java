@@ -307,15 +307,15 @@ public final class Disk {
   PeerIdentity identity() {
     var identity = PeerIdentity.of(Incarnation.of(0));
     for (var record : synced.lastEntry().getValue()) {
-      if (record.event() instanceof PeerEvent.PeerCreated created) {
-        identity = PeerIdentity.of(created.incarnation());
-      } else if (record.event() instanceof PeerEvent.GroupJoined joined) {
-        identity =
-            new PeerIdentity(identity.incarnation(), joined.group(), joined.initialConfiguration());
-      } else if (record.event() instanceof PeerEvent.GroupForced forced) {
-        identity = forced.identity();
-      } else if (record.event() instanceof PeerEvent.Compacted compacted) {
-        identity = compacted.identity();
+      switch (record.event()) {
+        case PeerEvent.PeerCreated created -> identity = PeerIdentity.of(created.incarnation());
+        case PeerEvent.GroupJoined joined ->
+            identity =
+                new PeerIdentity(
+                    identity.incarnation(), joined.group(), joined.initialConfiguration());
+        case PeerEvent.GroupForced forced -> identity = forced.identity();
+        case PeerEvent.Compacted compacted -> identity = compacted.identity();
+        default -> {}
       }
     }
     return identity;

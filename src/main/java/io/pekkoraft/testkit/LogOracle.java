@@ -115,17 +115,20 @@ final class LogOracle {
   // Checks of the messages that peers send.
 
   void sent(PeerMessage message) {
-    if (message instanceof AppendEntries append) {
-      checkAndRecordPositions(append);
-      requireMonotonicCommitIndex(append);
-    } else if (message instanceof AppendAccepted accepted) {
-      requireDurableEntries(accepted);
-    } else if (message instanceof InstallSnapshot install) {
-      transfers.put(install.chunk().transfer(), install.chunk().meta().position());
-    } else if (message instanceof InstallSnapshotReply reply
-        && reply.ack().decision() == Decision.INSTALLED) {
-      requireDurable(
-          reply.from(), transfers.get(reply.ack().transfer()), "an installed snapshot is durable");
+    switch (message) {
+      case AppendEntries append -> {
+        checkAndRecordPositions(append);
+        requireMonotonicCommitIndex(append);
+      }
+      case AppendAccepted accepted -> requireDurableEntries(accepted);
+      case InstallSnapshot install ->
+          transfers.put(install.chunk().transfer(), install.chunk().meta().position());
+      case InstallSnapshotReply reply when reply.ack().decision() == Decision.INSTALLED ->
+          requireDurable(
+              reply.from(),
+              transfers.get(reply.ack().transfer()),
+              "an installed snapshot is durable");
+      default -> {}
     }
   }
 

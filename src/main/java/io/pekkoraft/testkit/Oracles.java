@@ -209,25 +209,22 @@ final class Oracles {
   }
 
   void published(RaftEvent event) {
-    if (event instanceof RaftEvent.SnapshotInstalled installed) {
-      applied.restored(installed.peer(), installed.position());
-      coverage.count(Coverage.Kind.SNAPSHOT, "installed");
-    } else if (event instanceof RaftEvent.SnapshotTaken) {
-      coverage.count(Coverage.Kind.SNAPSHOT, "taken");
-    } else if (event instanceof RaftEvent.StateDiverged diverged) {
-      violations
-          .listener()
-          .accept(new StateDivergence(diverged.peer() + " " + diverged.description()));
-    } else if (event instanceof RaftEvent.ApplyFailed failed) {
-      applyFailures.put(failed.peer(), failed.description());
-    } else if (event instanceof RaftEvent.ApplyResumed resumed) {
-      applyFailures.remove(resumed.peer());
-    } else if (event instanceof RaftEvent.GroupJoined joining) {
-      joined.add(joining.peer());
-    } else if (event instanceof RaftEvent.ConfigurationChanged changed) {
-      configurations.used(changed.configuration());
-    } else if (event instanceof RaftEvent.RoleChanged changed) {
-      published(changed);
+    switch (event) {
+      case RaftEvent.SnapshotInstalled installed -> {
+        applied.restored(installed.peer(), installed.position());
+        coverage.count(Coverage.Kind.SNAPSHOT, "installed");
+      }
+      case RaftEvent.SnapshotTaken _ -> coverage.count(Coverage.Kind.SNAPSHOT, "taken");
+      case RaftEvent.StateDiverged diverged ->
+          violations
+              .listener()
+              .accept(new StateDivergence(diverged.peer() + " " + diverged.description()));
+      case RaftEvent.ApplyFailed failed -> applyFailures.put(failed.peer(), failed.description());
+      case RaftEvent.ApplyResumed resumed -> applyFailures.remove(resumed.peer());
+      case RaftEvent.GroupJoined joining -> joined.add(joining.peer());
+      case RaftEvent.ConfigurationChanged changed -> configurations.used(changed.configuration());
+      case RaftEvent.RoleChanged changed -> published(changed);
+      default -> {}
     }
   }
 

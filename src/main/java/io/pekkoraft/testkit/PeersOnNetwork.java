@@ -88,35 +88,23 @@ final class PeersOnNetwork {
   }
 
   private RaftMessage withReplyOverNetwork(PeerId to, RaftMessage message) {
-    if (message instanceof GetMembers request) {
-      return new GetMembers(replyOverNetwork(to, request.replyTo()));
-    }
-    if (message instanceof PollNotifications poll) {
-      return new PollNotifications(
-          poll.groupId(), poll.after(), poll.leader(), replyOverNetwork(to, poll.replyTo()));
-    }
-    if (message instanceof ReadWithIndex<?> read) {
-      return withReplyOverNetwork(to, read);
-    }
-    if (message instanceof OpenSession open) {
-      return new OpenSession(replyOverNetwork(to, open.replyTo()));
-    }
-    if (message instanceof ProposeOnce<?> once) {
-      return withReplyOverNetwork(to, once);
-    }
-    if (message instanceof KeepAlive keep) {
-      return new KeepAlive(
-          keep.session(), keep.lowestUnanswered(), replyOverNetwork(to, keep.replyTo()));
-    }
-    if (message instanceof CloseSession close) {
-      return new CloseSession(close.session(), replyOverNetwork(to, close.replyTo()));
-    }
-    if (message instanceof GetLeadership) {
-      return message;
-    }
-    return message instanceof Propose<?> propose
-        ? withReplyOverNetwork(to, propose)
-        : withReplyOverNetwork(to, (Read<?>) message);
+    return switch (message) {
+      case GetMembers request -> new GetMembers(replyOverNetwork(to, request.replyTo()));
+      case PollNotifications poll ->
+          new PollNotifications(
+              poll.groupId(), poll.after(), poll.leader(), replyOverNetwork(to, poll.replyTo()));
+      case ReadWithIndex<?> read -> withReplyOverNetwork(to, read);
+      case OpenSession open -> new OpenSession(replyOverNetwork(to, open.replyTo()));
+      case ProposeOnce<?> once -> withReplyOverNetwork(to, once);
+      case KeepAlive keep ->
+          new KeepAlive(
+              keep.session(), keep.lowestUnanswered(), replyOverNetwork(to, keep.replyTo()));
+      case CloseSession close ->
+          new CloseSession(close.session(), replyOverNetwork(to, close.replyTo()));
+      case GetLeadership _ -> message;
+      case Propose<?> propose -> withReplyOverNetwork(to, propose);
+      default -> withReplyOverNetwork(to, (Read<?>) message);
+    };
   }
 
   private <R> Propose<R> withReplyOverNetwork(PeerId to, Propose<R> propose) {

@@ -76,43 +76,46 @@ final class PersistentState {
   }
 
   void apply(PeerEvent event) {
-    if (event instanceof PeerEvent.PeerCreated created) {
-      incarnation = Optional.of(created.incarnation());
-    } else if (event instanceof PeerEvent.IncarnationMismatch) {
-      hasIncarnationMismatch = true;
-    } else if (event instanceof PeerEvent.GroupJoined joined) {
-      group = joined.group();
-      configurations.put(LogIndex.ZERO, joined.initialConfiguration());
-    } else if (event instanceof PeerEvent.GroupForced forced) {
-      group = forced.identity().group();
-      configurations.clear();
-      configurations.put(base.index(), forced.identity().initialConfiguration());
-    } else if (event instanceof PeerEvent.TermStarted started) {
-      term = started.term();
-    } else if (event instanceof PeerEvent.VoteCast cast) {
-      term = cast.term();
-      votes.put(term, cast.candidate());
-    } else if (event instanceof PeerEvent.EntriesAppended appended) {
-      append(appended.entries());
-    } else if (event instanceof PeerEvent.LogTruncated truncated) {
-      for (var index = truncated.first(); lastIndex().isAtLeast(index); index = index.next()) {
-        removed.add(new LogPosition(termAt(index), index));
+    switch (event) {
+      case PeerEvent.PeerCreated created -> incarnation = Optional.of(created.incarnation());
+      case PeerEvent.IncarnationMismatch _ -> hasIncarnationMismatch = true;
+      case PeerEvent.GroupJoined joined -> {
+        group = joined.group();
+        configurations.put(LogIndex.ZERO, joined.initialConfiguration());
       }
-      entries.subList(offsetOf(truncated.first()), entries.size()).clear();
-      configurations.tailMap(truncated.first(), true).clear();
-    } else if (event instanceof PeerEvent.Completeness completeness) {
-      isIncomplete = !completeness.isComplete();
-    } else if (event instanceof PeerEvent.Compacted compacted) {
-      snapshot = Optional.of(compacted.snapshot().id());
-      compact(compacted.base());
-      var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
-      var snapshotIndex = compacted.snapshot().position().index();
-      // The snapshot contains the configuration that is in effect at the snapshot's index. The
-      // version of a configuration is normally the index of its log entry. Remove any configuration
-      // between that version and the snapshot's index. Such a configuration can come from a
-      // conflicting entry of this peer, which a snapshot from the leader has replaced.
-      configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
-      configurations.put(included.version(), included.configuration());
+      case PeerEvent.GroupForced forced -> {
+        group = forced.identity().group();
+        configurations.clear();
+        configurations.put(base.index(), forced.identity().initialConfiguration());
+      }
+      case PeerEvent.TermStarted started -> term = started.term();
+      case PeerEvent.VoteCast cast -> {
+        term = cast.term();
+        votes.put(term, cast.candidate());
+      }
+      case PeerEvent.EntriesAppended appended -> append(appended.entries());
+      case PeerEvent.LogTruncated truncated -> {
+        for (var index = truncated.first(); lastIndex().isAtLeast(index); index = index.next()) {
+          removed.add(new LogPosition(termAt(index), index));
+        }
+        entries.subList(offsetOf(truncated.first()), entries.size()).clear();
+        configurations.tailMap(truncated.first(), true).clear();
+      }
+      case PeerEvent.Completeness completeness -> isIncomplete = !completeness.isComplete();
+      case PeerEvent.Compacted compacted -> {
+        snapshot = Optional.of(compacted.snapshot().id());
+        compact(compacted.base());
+        var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
+        var snapshotIndex = compacted.snapshot().position().index();
+        // The snapshot contains the configuration that is in effect at the snapshot's index. The
+        // version of a configuration is normally the index of its log entry. Remove any
+        // configuration between that version and the snapshot's index. Such a configuration can
+        // come from a conflicting entry of this peer, which a snapshot from the leader has
+        // replaced.
+        configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
+        configurations.put(included.version(), included.configuration());
+      }
+      case PeerEvent.NewStartDue _, PeerEvent.LeasePromised _ -> {}
     }
   }
 

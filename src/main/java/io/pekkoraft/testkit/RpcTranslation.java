@@ -43,33 +43,46 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
 
   private PeerMessage messageOf(Rpc rpc) {
     var term = rpc.term();
-    if (rpc instanceof Rpc.RequestVote request) {
-      var last = new LogPosition(request.lastLogTerm(), request.lastLogIndex());
-      return new PeerMessage.RequestVote(request.candidateId(), term, last, /* transfer= */ false);
-    } else if (rpc instanceof Rpc.VoteReply reply) {
-      return new PeerMessage.VoteReply(reply.voterId(), term, reply.voteGranted(), INCARNATION);
-    } else if (rpc instanceof Rpc.AppendEntries request) {
-      return new PeerMessage.AppendEntries(
-          request.leaderId(),
-          term,
-          new LogPosition(request.prevLogTerm(), request.prevLogIndex()),
-          pack(request.entries()),
-          request.leaderCommit(),
-          /* round= */ 0,
-          /* leaseNanos= */ 0);
-    } else if (rpc instanceof Rpc.AppendAccepted reply) {
-      return new PeerMessage.AppendAccepted(
-          reply.followerId(), term, reply.matchIndex(), LATEST_ROUND, INCARNATION, machineVersion);
-    } else if (rpc instanceof Rpc.AppendRejected reply) {
-      return new PeerMessage.AppendRejected(
-          reply.followerId(), term, reply.prevLogIndex(), reply.hint(), LATEST_ROUND, INCARNATION);
-    } else if (rpc instanceof Rpc.PreVote request) {
-      var last = new LogPosition(request.lastLogTerm(), request.lastLogIndex());
-      return new PeerMessage.PreVote(request.candidateId(), term, last);
-    }
-    var reply = (Rpc.PreVoteReply) rpc;
-    return new PeerMessage.PreVoteReply(
-        reply.voterId(), term, reply.requestTerm(), reply.voteGranted(), INCARNATION);
+    return switch (rpc) {
+      case Rpc.RequestVote request -> {
+        var last = new LogPosition(request.lastLogTerm(), request.lastLogIndex());
+        yield new PeerMessage.RequestVote(request.candidateId(), term, last, /* transfer= */ false);
+      }
+      case Rpc.VoteReply reply ->
+          new PeerMessage.VoteReply(reply.voterId(), term, reply.voteGranted(), INCARNATION);
+      case Rpc.AppendEntries request ->
+          new PeerMessage.AppendEntries(
+              request.leaderId(),
+              term,
+              new LogPosition(request.prevLogTerm(), request.prevLogIndex()),
+              pack(request.entries()),
+              request.leaderCommit(),
+              /* round= */ 0,
+              /* leaseNanos= */ 0);
+      case Rpc.AppendAccepted reply ->
+          new PeerMessage.AppendAccepted(
+              reply.followerId(),
+              term,
+              reply.matchIndex(),
+              LATEST_ROUND,
+              INCARNATION,
+              machineVersion);
+      case Rpc.AppendRejected reply ->
+          new PeerMessage.AppendRejected(
+              reply.followerId(),
+              term,
+              reply.prevLogIndex(),
+              reply.hint(),
+              LATEST_ROUND,
+              INCARNATION);
+      case Rpc.PreVote request -> {
+        var last = new LogPosition(request.lastLogTerm(), request.lastLogIndex());
+        yield new PeerMessage.PreVote(request.candidateId(), term, last);
+      }
+      case Rpc.PreVoteReply reply ->
+          new PeerMessage.PreVoteReply(
+              reply.voterId(), term, reply.requestTerm(), reply.voteGranted(), INCARNATION);
+    };
   }
 
   /**
@@ -79,28 +92,32 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
   Optional<Rpc> toProbe(PeerMessage message) {
     var term = message.term();
     var from = message.from();
-    if (message instanceof PeerMessage.RequestVote request) {
-      var last = request.last();
-      return Optional.of(new Rpc.RequestVote(term, from, last.index(), last.term()));
-    } else if (message instanceof PeerMessage.VoteReply reply) {
-      return Optional.of(new Rpc.VoteReply(term, from, reply.granted()));
-    } else if (message instanceof PeerMessage.AppendEntries request) {
-      var previous = request.previous();
-      var entries = unpack(request.entries().entries());
-      return Optional.of(
-          new Rpc.AppendEntries(
-              term, from, previous.index(), previous.term(), entries, request.commitIndex()));
-    } else if (message instanceof PeerMessage.AppendAccepted reply) {
-      return Optional.of(new Rpc.AppendAccepted(term, from, reply.matchIndex()));
-    } else if (message instanceof PeerMessage.AppendRejected reply) {
-      return Optional.of(new Rpc.AppendRejected(term, from, reply.previous(), reply.hint()));
-    } else if (message instanceof PeerMessage.PreVote request) {
-      var last = request.last();
-      return Optional.of(new Rpc.PreVote(term, from, last.index(), last.term()));
-    } else if (message instanceof PeerMessage.PreVoteReply reply) {
-      return Optional.of(new Rpc.PreVoteReply(term, from, reply.requestTerm(), reply.granted()));
-    }
-    return Optional.empty();
+    return switch (message) {
+      case PeerMessage.RequestVote request -> {
+        var last = request.last();
+        yield Optional.of(new Rpc.RequestVote(term, from, last.index(), last.term()));
+      }
+      case PeerMessage.VoteReply reply ->
+          Optional.of(new Rpc.VoteReply(term, from, reply.granted()));
+      case PeerMessage.AppendEntries request -> {
+        var previous = request.previous();
+        var entries = unpack(request.entries().entries());
+        yield Optional.of(
+            new Rpc.AppendEntries(
+                term, from, previous.index(), previous.term(), entries, request.commitIndex()));
+      }
+      case PeerMessage.AppendAccepted reply ->
+          Optional.of(new Rpc.AppendAccepted(term, from, reply.matchIndex()));
+      case PeerMessage.AppendRejected reply ->
+          Optional.of(new Rpc.AppendRejected(term, from, reply.previous(), reply.hint()));
+      case PeerMessage.PreVote request -> {
+        var last = request.last();
+        yield Optional.of(new Rpc.PreVote(term, from, last.index(), last.term()));
+      }
+      case PeerMessage.PreVoteReply reply ->
+          Optional.of(new Rpc.PreVoteReply(term, from, reply.requestTerm(), reply.granted()));
+      default -> Optional.empty();
+    };
   }
 
   EntryBatch pack(List<Rpc.Entry> entries) {

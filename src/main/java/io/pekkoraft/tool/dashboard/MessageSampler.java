@@ -141,31 +141,18 @@ final class MessageSampler implements MessageListeners.Listener {
       OTHER;
 
       static Kind of(PeerMessage message) {
-        if (message instanceof AppendEntries append) {
-          return append.entries().isEmpty() ? HEARTBEAT : APPEND;
-        }
-        if (message instanceof AppendAccepted) {
-          return ACCEPT;
-        }
-        if (message instanceof AppendRejected) {
-          return REJECT;
-        }
-        if (message instanceof PreVote) {
-          return PRE_VOTE;
-        }
-        if (message instanceof RequestVote) {
-          return VOTE;
-        }
-        if (message instanceof PreVoteReply reply) {
-          return reply.granted() ? GRANT : REFUSE;
-        }
-        if (message instanceof VoteReply reply) {
-          return reply.granted() ? GRANT : REFUSE;
-        }
-        if (message instanceof InstallSnapshot || message instanceof InstallSnapshotReply) {
-          return SNAPSHOT;
-        }
-        return message instanceof TimeoutNow ? TRANSFER : OTHER;
+        return switch (message) {
+          case AppendEntries append -> append.entries().isEmpty() ? HEARTBEAT : APPEND;
+          case AppendAccepted _ -> ACCEPT;
+          case AppendRejected _ -> REJECT;
+          case PreVote _ -> PRE_VOTE;
+          case RequestVote _ -> VOTE;
+          case PreVoteReply reply -> reply.granted() ? GRANT : REFUSE;
+          case VoteReply reply -> reply.granted() ? GRANT : REFUSE;
+          case InstallSnapshot _, InstallSnapshotReply _ -> SNAPSHOT;
+          case TimeoutNow _ -> TRANSFER;
+          default -> OTHER;
+        };
       }
     }
 

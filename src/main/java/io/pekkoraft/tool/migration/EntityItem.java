@@ -44,10 +44,11 @@ public sealed interface EntityItem {
   }
 
   default Part part() {
-    if (this instanceof Event || this instanceof Deletion || this instanceof Head) {
-      return Part.EVENTS;
-    }
-    return this instanceof Snapshot ? Part.SNAPSHOTS : Part.STATE;
+    return switch (this) {
+      case Event _, Deletion _, Head _ -> Part.EVENTS;
+      case Snapshot _ -> Part.SNAPSHOTS;
+      case State _, DeletedState _ -> Part.STATE;
+    };
   }
 
   /**
@@ -55,37 +56,36 @@ public sealed interface EntityItem {
    * or the {@code deletedTo} of a {@link Head}.
    */
   default long number() {
-    if (this instanceof Event event) {
-      return event.value.sequenceNr();
-    } else if (this instanceof Snapshot snapshot) {
-      return snapshot.value.sequenceNr();
-    } else if (this instanceof Head head) {
-      return head.deletedTo;
-    } else if (this instanceof DeletedState deleted) {
-      return deleted.revision;
-    }
-    return this instanceof Deletion deletion ? deletion.sequenceNr : ((State) this).revision;
+    return switch (this) {
+      case Event event -> event.value.sequenceNr();
+      case Snapshot snapshot -> snapshot.value.sequenceNr();
+      case Head head -> head.deletedTo;
+      case DeletedState deleted -> deleted.revision;
+      case Deletion deletion -> deletion.sequenceNr;
+      case State state -> state.revision;
+    };
   }
 
   /**
    * Encodes this item for storage in {@link DiskTables}. Equal items are encoded as equal bytes.
    */
   default RecordOutput write(RecordOutput out) {
-    if (this instanceof Event event) {
-      return out.number('e').event(event.value);
-    } else if (this instanceof Snapshot snapshot) {
-      out.number('s').number(number()).number(snapshot.value.timestamp());
-      return out.payload(snapshot.value.payload())
-          .optional(snapshot.value.metadata(), RecordOutput::payload);
-    } else if (this instanceof State state) {
-      out.number('r').number(number()).number(state.timestamp);
-      return out.payload(state.payload).text(state.tag);
-    } else if (this instanceof Head head) {
-      return out.number('h').number(number()).number(head.erasedAt).flag(head.exists);
-    } else if (this instanceof DeletedState deleted) {
-      return out.number('t').number(number()).number(deleted.timestamp).text(deleted.tag);
-    }
-    return out.number('d').number(number());
+    return switch (this) {
+      case Event event -> out.number('e').event(event.value);
+      case Snapshot snapshot -> {
+        out.number('s').number(number()).number(snapshot.value.timestamp());
+        yield out.payload(snapshot.value.payload())
+            .optional(snapshot.value.metadata(), RecordOutput::payload);
+      }
+      case State state -> {
+        out.number('r').number(number()).number(state.timestamp);
+        yield out.payload(state.payload).text(state.tag);
+      }
+      case Head head -> out.number('h').number(number()).number(head.erasedAt).flag(head.exists);
+      case DeletedState deleted ->
+          out.number('t').number(number()).number(deleted.timestamp).text(deleted.tag);
+      case Deletion _ -> out.number('d').number(number());
+    };
   }
 
   static EntityItem read(RecordInput in) {

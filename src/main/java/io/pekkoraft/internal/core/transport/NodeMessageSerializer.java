@@ -97,53 +97,62 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   protected byte[] write(Object object) throws IOException {
     var bytes = new ByteArrayOutputStream();
     var out = new DataOutputStream(bytes);
-    out.writeUTF(((NodeMessage) object).from());
-    write(object, out);
+    var message = (NodeMessage) object;
+    out.writeUTF(message.from());
+    write(message, out);
     return bytes.toByteArray();
   }
 
-  private void write(Object object, DataOutputStream out) throws IOException {
-    if (object instanceof PeerDelivery delivery) {
-      writeHeader(delivery, out);
-      out.write(peerMessageSerializer.toBinary(delivery.message()));
-    } else if (object instanceof CoalescedMessages coalescedMessages) {
-      writeDeliveries(coalescedMessages, out);
-    } else if (object instanceof ClientRequest clientRequest) {
-      writeId(clientRequest.id(), out);
-      out.writeUTF(clientRequest.group());
-      out.writeLong(clientRequest.groupId().value());
-      out.writeLong(clientRequest.deletedGroupId().value());
-      out.writeUTF(clientRequest.to().value());
-      out.writeLong(clientRequest.timeoutMillis());
-      out.write(clientRequest.request());
-    } else if (object instanceof ServiceRequest serviceRequest) {
-      writeId(serviceRequest.id(), out);
-      out.writeUTF(serviceRequest.service());
-      out.writeLong(serviceRequest.timeoutMillis());
-      out.write(serviceRequest.content());
-    } else if (object instanceof ServiceMessage message) {
-      out.writeUTF(message.service());
-      out.write(message.content());
-    } else if (object instanceof Reply reply) {
-      writeId(reply.id(), out);
-      out.write(reply.content());
-    } else if (object instanceof Ping ping) {
-      out.writeLong(ping.uid());
-      out.writeLong(ping.sentAt());
-    } else if (object instanceof Pong pong) {
-      out.writeLong(pong.uid());
-      out.writeLong(pong.sentAt());
-    } else if (object instanceof NodeLeaving nodeLeaving) {
-      out.writeLong(nodeLeaving.uid());
-    } else if (object instanceof PeerAnnouncement peerAnnouncement) {
-      out.writeUTF(peerAnnouncement.group());
-      out.writeUTF(peerAnnouncement.peer().value());
-    } else if (object instanceof Relayed relayed) {
-      out.writeUTF(relayed.to());
-      out.writeInt(relayed.bytes());
-      out.writeUTF(manifest(relayed.message()));
-      out.writeUTF(relayed.message().from());
-      write(relayed.message(), out);
+  private void write(NodeMessage message, DataOutputStream out) throws IOException {
+    switch (message) {
+      case PeerDelivery delivery -> {
+        writeHeader(delivery, out);
+        out.write(peerMessageSerializer.toBinary(delivery.message()));
+      }
+      case CoalescedMessages coalescedMessages -> writeDeliveries(coalescedMessages, out);
+      case ClientRequest clientRequest -> {
+        writeId(clientRequest.id(), out);
+        out.writeUTF(clientRequest.group());
+        out.writeLong(clientRequest.groupId().value());
+        out.writeLong(clientRequest.deletedGroupId().value());
+        out.writeUTF(clientRequest.to().value());
+        out.writeLong(clientRequest.timeoutMillis());
+        out.write(clientRequest.request());
+      }
+      case ServiceRequest serviceRequest -> {
+        writeId(serviceRequest.id(), out);
+        out.writeUTF(serviceRequest.service());
+        out.writeLong(serviceRequest.timeoutMillis());
+        out.write(serviceRequest.content());
+      }
+      case ServiceMessage serviceMessage -> {
+        out.writeUTF(serviceMessage.service());
+        out.write(serviceMessage.content());
+      }
+      case Reply reply -> {
+        writeId(reply.id(), out);
+        out.write(reply.content());
+      }
+      case Ping ping -> {
+        out.writeLong(ping.uid());
+        out.writeLong(ping.sentAt());
+      }
+      case Pong pong -> {
+        out.writeLong(pong.uid());
+        out.writeLong(pong.sentAt());
+      }
+      case NodeLeaving nodeLeaving -> out.writeLong(nodeLeaving.uid());
+      case PeerAnnouncement peerAnnouncement -> {
+        out.writeUTF(peerAnnouncement.group());
+        out.writeUTF(peerAnnouncement.peer().value());
+      }
+      case Relayed relayed -> {
+        out.writeUTF(relayed.to());
+        out.writeInt(relayed.bytes());
+        out.writeUTF(manifest(relayed.message()));
+        out.writeUTF(relayed.message().from());
+        write(relayed.message(), out);
+      }
     }
   }
 

@@ -71,37 +71,32 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
    *     in the application's command handler
    */
   public static Optional<HttpProblem> of(RaftException failure) {
-    if (failure instanceof NotLeader) {
-      return Optional.of(
-          unavailable(
-              "No leader accepted the request, so it had no effect. " + failure.getMessage()));
-    }
-    if (failure instanceof Overloaded) {
-      return Optional.of(
-          unavailable("The request had no effect; try again later. " + failure.getMessage()));
-    }
-    if (failure instanceof OutcomeUnknown) {
-      return Optional.of(
-          of(
-              StatusCodes.GATEWAY_TIMEOUT,
-              "The outcome of the request is unknown. A write may or may not take effect. Read the"
-                  + " state before you repeat the write. "
-                  + failure.getMessage()));
-    }
-    if (failure instanceof ResultLost) {
-      return Optional.of(
-          of(
-              StatusCodes.INTERNAL_SERVER_ERROR,
-              "The request was executed, but its result is not available. Do not repeat a write. "
-                  + failure.getMessage()));
-    }
-    if (failure instanceof CommandRefused refused) {
-      return of(refused);
-    }
-    if (failure instanceof ChangeRefused refused) {
-      return Optional.of(of(refused));
-    }
-    return Optional.empty();
+    return switch (failure) {
+      case NotLeader _ ->
+          Optional.of(
+              unavailable(
+                  "No leader accepted the request, so it had no effect. " + failure.getMessage()));
+      case Overloaded _ ->
+          Optional.of(
+              unavailable("The request had no effect; try again later. " + failure.getMessage()));
+      case OutcomeUnknown _ ->
+          Optional.of(
+              of(
+                  StatusCodes.GATEWAY_TIMEOUT,
+                  "The outcome of the request is unknown. A write may or may not take effect. Read"
+                      + " the state before you repeat the write. "
+                      + failure.getMessage()));
+      case ResultLost _ ->
+          Optional.of(
+              of(
+                  StatusCodes.INTERNAL_SERVER_ERROR,
+                  "The request was executed, but its result is not available. Do not repeat a"
+                      + " write. "
+                      + failure.getMessage()));
+      case CommandRefused refused -> of(refused);
+      case ChangeRefused refused -> Optional.of(of(refused));
+      default -> Optional.empty();
+    };
   }
 
   private static Optional<HttpProblem> of(CommandRefused refused) {

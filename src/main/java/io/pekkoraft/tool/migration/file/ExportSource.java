@@ -100,33 +100,28 @@ public final class ExportSource implements RowSource {
   }
 
   private void add(ExportLine line, long number, ScanContext scan, Consumer<SourceRow> rows) {
-    if (line instanceof ExportLine.Header first) {
-      begin(first, scan, rows);
-    } else if (line instanceof ExportLine.Entity entity) {
-      entities.add(entity, number);
-    } else if (line instanceof ExportLine.Event event) {
-      entities.add(event);
-    } else if (line instanceof ExportLine.Snapshot snapshot) {
-      entities.add(snapshot);
-    } else if (line instanceof ExportLine.State state) {
-      entities.add(state);
-    } else if (line instanceof ExportLine.Projection it) {
-      var earlier = projections.put(it.projection(), new ProjectionLines(it, number, scan));
-      CopyFailures.require(earlier == null, "An earlier projection has the same name.");
-    } else if (line instanceof ExportLine.Offset offset) {
-      projection(offset.projection()).add(offset);
-    } else if (line instanceof ExportLine.Skipped skip) {
-      projection(skip.projection()).add(skip);
-    } else if (line instanceof ExportLine.Row row) {
-      projection(row.projection()).add(row);
-    } else if (line instanceof ExportLine.DeletionMark mark) {
-      missing.addDeletionMark(
-          mark.slice(),
-          mark.topic(),
-          mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET),
-          mark.offset().isPresent() ? mark.removedAt() : 0);
-    } else {
-      missing.addRefusedOffset(((ExportLine.RefusedOffset) line).offset());
+    switch (line) {
+      case ExportLine.Header first -> begin(first, scan, rows);
+      case ExportLine.Entity entity -> entities.add(entity, number);
+      case ExportLine.Event event -> entities.add(event);
+      case ExportLine.Snapshot snapshot -> entities.add(snapshot);
+      case ExportLine.State state -> entities.add(state);
+      case ExportLine.Projection it -> {
+        var earlier = projections.put(it.projection(), new ProjectionLines(it, number, scan));
+        CopyFailures.require(earlier == null, "An earlier projection has the same name.");
+      }
+      case ExportLine.Offset offset -> projection(offset.projection()).add(offset);
+      case ExportLine.Skipped skip -> projection(skip.projection()).add(skip);
+      case ExportLine.Row row -> projection(row.projection()).add(row);
+      case ExportLine.DeletionMark mark ->
+          missing.addDeletionMark(
+              mark.slice(),
+              mark.topic(),
+              mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET),
+              mark.offset().isPresent() ? mark.removedAt() : 0);
+      case ExportLine.RefusedOffset refused -> missing.addRefusedOffset(refused.offset());
+      case ExportLine.End _ ->
+          throw new IllegalStateException("ExportFile must not pass on the line of type `end`.");
     }
   }
 

@@ -89,25 +89,23 @@ sealed interface ValueShape {
   static ValueShape of(Object value, SerializerProvider serializers) {
     if (isScalar(value)) {
       return new Scalar();
-    } else if (value instanceof Map<?, ?> map) {
-      return new Container(Family.JAVA_MAP, map.entrySet(), isOrdered(map));
-    } else if (value instanceof Collection<?> elements) {
-      return new Container(Family.JAVA_COLLECTION, elements, isOrdered(elements));
-    } else if (value instanceof Object[] array) {
-      return new Container(Family.ARRAY, Arrays.asList(array), true);
-    } else if (value instanceof scala.collection.Map<?, ?> map) {
-      return new Container(Family.SCALA_MAP, entriesOf(map), isOrdered(map));
-    } else if (value instanceof scala.collection.Iterable<?> elements) {
-      var collection = CollectionConverters.asJavaCollection(elements);
-      return new Container(Family.SCALA_COLLECTION, collection, isOrdered(elements));
-    } else if (value instanceof Optional<?> optional) {
-      return wrapping(Optional.class, optional.orElse(null));
-    } else if (value instanceof scala.Some<?> some) {
-      return wrapping(scala.Some.class, some.value());
-    } else if (value instanceof Product product && isTupleOrEither(product)) {
-      return ofProduct(product);
     }
-    return ofProperties(value, serializers);
+    return switch (value) {
+      case Map<?, ?> map -> new Container(Family.JAVA_MAP, map.entrySet(), isOrdered(map));
+      case Collection<?> elements ->
+          new Container(Family.JAVA_COLLECTION, elements, isOrdered(elements));
+      case Object[] array -> new Container(Family.ARRAY, Arrays.asList(array), true);
+      case scala.collection.Map<?, ?> map ->
+          new Container(Family.SCALA_MAP, entriesOf(map), isOrdered(map));
+      case scala.collection.Iterable<?> elements -> {
+        var collection = CollectionConverters.asJavaCollection(elements);
+        yield new Container(Family.SCALA_COLLECTION, collection, isOrdered(elements));
+      }
+      case Optional<?> optional -> wrapping(Optional.class, optional.orElse(null));
+      case scala.Some<?> some -> wrapping(scala.Some.class, some.value());
+      case Product product when isTupleOrEither(product) -> ofProduct(product);
+      default -> ofProperties(value, serializers);
+    };
   }
 
   private static boolean isScalar(Object value) {
@@ -186,18 +184,20 @@ sealed interface ValueShape {
    * appears to use a custom comparator instead of the natural order of its elements.
    */
   static boolean hasComparator(Object container) {
-    Object comparator = null;
-    if (container instanceof SortedMap<?, ?> map) {
-      comparator = map.comparator();
-    } else if (container instanceof SortedSet<?> set) {
-      comparator = set.comparator();
-    } else if (container instanceof PriorityQueue<?> queue) {
-      comparator = queue.comparator();
-    } else if (container instanceof scala.collection.SortedOps<?, ?> sorted) {
-      // Scala's natural orders are the objects in Ordering, such as Ordering.Long.
-      var name = sorted.ordering().getClass().getName();
-      return !(name.startsWith("scala.math.Ordering$") && name.endsWith("$"));
-    }
+    return switch (container) {
+      case SortedMap<?, ?> map -> isCustomOrder(map.comparator());
+      case SortedSet<?> set -> isCustomOrder(set.comparator());
+      case PriorityQueue<?> queue -> isCustomOrder(queue.comparator());
+      case scala.collection.SortedOps<?, ?> sorted -> {
+        // Scala's natural orders are the objects in Ordering, such as Ordering.Long.
+        var name = sorted.ordering().getClass().getName();
+        yield !(name.startsWith("scala.math.Ordering$") && name.endsWith("$"));
+      }
+      case null, default -> false;
+    };
+  }
+
+  private static boolean isCustomOrder(@Nullable Comparator<?> comparator) {
     return comparator != null && !comparator.equals(Comparator.naturalOrder());
   }
 

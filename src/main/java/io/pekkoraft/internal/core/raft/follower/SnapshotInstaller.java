@@ -166,17 +166,17 @@ public final class SnapshotInstaller {
    * @return true if the snapshot has been installed and has replaced the peer's state
    */
   public boolean onReceiveResult(ReceiveResult result, Optional<PeerId> leader) {
-    if (result instanceof Received received) {
-      return onReceived(received, leader);
-    }
-    if (result instanceof NotReceived failed) {
-      onNotReceived(failed);
-    } else if (result instanceof DataBehind behind) {
-      onDataBehind(behind, leader);
-    } else if (result instanceof Opened opened) {
-      acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
-    } else if (result instanceof Appended appended) {
-      acknowledge(result, receiver.written(appended.attempt(), appended.writtenBytes()), leader);
+    switch (result) {
+      case Received received -> {
+        return onReceived(received, leader);
+      }
+      case NotReceived failed -> onNotReceived(failed);
+      case DataBehind behind -> onDataBehind(behind, leader);
+      case Opened opened ->
+          acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
+      case Appended appended ->
+          acknowledge(
+              result, receiver.written(appended.attempt(), appended.writtenBytes()), leader);
     }
     return false;
   }

@@ -65,42 +65,41 @@ public final class RecoveredState {
    */
   public void apply(PeerEvent event) {
     retention.countEvent();
-    if (event instanceof PeerCreated created) {
-      check(identity.isEmpty(), event);
-      identity = Optional.of(PeerIdentity.of(created.incarnation()));
-    } else if (event instanceof IncarnationMismatch incarnationMismatch) {
-      check(identity.isPresent() && !identity.get().hasGroup(), event);
-      identity =
-          identity.map(before -> before.mismatchReportedBy(incarnationMismatch.reportingGroup()));
-    } else if (event instanceof GroupJoined joined) {
-      check(identity.isPresent() && !identity.get().hasGroup(), event);
-      identity =
-          Optional.of(
-              new PeerIdentity(
-                  identity.get().incarnation(), joined.group(), joined.initialConfiguration()));
-    } else if (event instanceof GroupForced forced) {
-      applyGroupForced(forced.identity());
-    } else if (event instanceof PeerEvent.NewStartDue due) {
-      newStart = Optional.of(due.index());
-    } else if (event instanceof TermStarted started) {
-      check(started.term().isNewerThan(term), event);
-      term = started.term();
-      votedFor = Optional.empty();
-    } else if (event instanceof VoteCast vote) {
-      var canVote = votedFor.isEmpty() && vote.term().equals(term);
-      check(canVote || vote.term().isNewerThan(term), event);
-      term = vote.term();
-      votedFor = Optional.of(vote.candidate());
-    } else if (event instanceof LeasePromised promised) {
-      leaseNanos = promised.nanos();
-    } else if (event instanceof EntriesAppended appended) {
-      append(appended);
-    } else if (event instanceof LogTruncated truncated) {
-      truncate(truncated);
-    } else if (event instanceof Compacted compacted) {
-      compact(compacted);
-    } else if (event instanceof Completeness recorded) {
-      completeness = recorded;
+    switch (event) {
+      case PeerCreated created -> {
+        check(identity.isEmpty(), event);
+        identity = Optional.of(PeerIdentity.of(created.incarnation()));
+      }
+      case IncarnationMismatch incarnationMismatch -> {
+        check(identity.isPresent() && !identity.get().hasGroup(), event);
+        identity =
+            identity.map(before -> before.mismatchReportedBy(incarnationMismatch.reportingGroup()));
+      }
+      case GroupJoined joined -> {
+        check(identity.isPresent() && !identity.get().hasGroup(), event);
+        identity =
+            Optional.of(
+                new PeerIdentity(
+                    identity.get().incarnation(), joined.group(), joined.initialConfiguration()));
+      }
+      case GroupForced forced -> applyGroupForced(forced.identity());
+      case PeerEvent.NewStartDue due -> newStart = Optional.of(due.index());
+      case TermStarted started -> {
+        check(started.term().isNewerThan(term), event);
+        term = started.term();
+        votedFor = Optional.empty();
+      }
+      case VoteCast vote -> {
+        var canVote = votedFor.isEmpty() && vote.term().equals(term);
+        check(canVote || vote.term().isNewerThan(term), event);
+        term = vote.term();
+        votedFor = Optional.of(vote.candidate());
+      }
+      case LeasePromised promised -> leaseNanos = promised.nanos();
+      case EntriesAppended appended -> append(appended);
+      case LogTruncated truncated -> truncate(truncated);
+      case Compacted compacted -> compact(compacted);
+      case Completeness recorded -> completeness = recorded;
     }
   }
 

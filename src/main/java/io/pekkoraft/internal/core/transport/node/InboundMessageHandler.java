@@ -132,22 +132,21 @@ final class InboundMessageHandler {
       return;
     }
     var from = sender.get();
-    if (message instanceof PeerDelivery delivery) {
-      deliver(from, delivery);
-    } else if (message instanceof NodeRequest nodeRequest) {
-      inboundRequests.onRequest(from, nodeRequest);
-    } else if (message instanceof Reply reply) {
-      onReply(from, reply);
-    } else if (message instanceof ServiceMessage told) {
-      listeners
-          .getOrDefault(told.service(), content -> dropCounters.recordUnknownReceiver())
-          .accept(told.content());
-    } else if (message instanceof Ping ping) {
-      nodeFailureDetector.onPing(from, ping);
-    } else if (message instanceof Pong pong) {
-      nodeFailureDetector.onPong(from, pong);
-    } else if (message instanceof NodeLeaving nodeLeaving) {
-      nodeFailureDetector.onLeaving(from, nodeLeaving);
+    switch (message) {
+      case PeerDelivery delivery -> deliver(from, delivery);
+      case NodeRequest nodeRequest -> inboundRequests.onRequest(from, nodeRequest);
+      case Reply reply -> onReply(from, reply);
+      case ServiceMessage told ->
+          listeners
+              .getOrDefault(told.service(), content -> dropCounters.recordUnknownReceiver())
+              .accept(told.content());
+      case Ping ping -> nodeFailureDetector.onPing(from, ping);
+      case Pong pong -> nodeFailureDetector.onPong(from, pong);
+      case NodeLeaving nodeLeaving -> nodeFailureDetector.onLeaving(from, nodeLeaving);
+      case PeerAnnouncement _, CoalescedMessages _, NodeMessage.Relayed _ -> {
+        // Announcements are handled above. Coalesced messages are unpacked by receive(), and
+        // relayed messages by RelayingTransport.
+      }
     }
   }
 

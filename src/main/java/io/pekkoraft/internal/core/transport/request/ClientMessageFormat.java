@@ -264,16 +264,14 @@ public final class ClientMessageFormat {
       return StatusReply.success(Arrays.copyOfRange(bytes, 1, bytes.length));
     }
     var reply = read(bytes, REPLY_TYPES, null);
-    if (reply instanceof Explanation || reply instanceof RaftStatus) {
-      return reply;
-    } else if (reply instanceof SerializedRaftException failure) {
-      return StatusReply.error(failure.asException());
-    } else if (reply instanceof Result result) {
-      return StatusReply.success(result.value());
-    } else if (reply instanceof ResultWithIndex result) {
-      return StatusReply.success(new IndexedResult<>(result.value(), result.index()));
-    }
-    return StatusReply.success(reply);
+    return switch (reply) {
+      case Explanation _, RaftStatus _ -> reply;
+      case SerializedRaftException failure -> StatusReply.error(failure.asException());
+      case Result result -> StatusReply.success(result.value());
+      case ResultWithIndex result ->
+          StatusReply.success(new IndexedResult<>(result.value(), result.index()));
+      default -> StatusReply.success(reply);
+    };
   }
 
   // If a service replies in several parts, each part before the last is written as a zero byte (an

@@ -39,48 +39,46 @@ final class SessionEntryFormat {
   private SessionEntryFormat() {}
 
   static LogEntry.Kind kindOf(SessionEntry entry) {
-    if (entry instanceof SessionEntry.Open) {
-      return LogEntry.Kind.OPEN_SESSION;
-    }
-    if (entry instanceof SessionEntry.Command) {
-      return LogEntry.Kind.SESSION_COMMAND;
-    }
-    return entry instanceof SessionEntry.KeepAlive
-        ? LogEntry.Kind.KEEP_ALIVE
-        : LogEntry.Kind.CLOSE_SESSION;
+    return switch (entry) {
+      case SessionEntry.Open _ -> LogEntry.Kind.OPEN_SESSION;
+      case SessionEntry.Command _ -> LogEntry.Kind.SESSION_COMMAND;
+      case SessionEntry.KeepAlive _ -> LogEntry.Kind.KEEP_ALIVE;
+      case SessionEntry.Close _ -> LogEntry.Kind.CLOSE_SESSION;
+    };
   }
 
   static Bytes encode(SessionEntry entry) {
-    if (entry instanceof SessionEntry.Open open) {
-      var limits = open.limits();
-      return Bytes.wrap(
-          allocateWithHeader(Long.BYTES + LIMITS_BYTES)
-              .putLong(open.session().value())
-              .putLong(limits.expireAfterMillis())
-              .putInt(limits.maxSessions())
-              .putLong(limits.maxTotalReplyBytes())
-              .putInt(limits.maxInFlight())
-              .array());
-    }
-    if (entry instanceof SessionEntry.Command command) {
-      var number = command.number();
-      return Bytes.wrap(
-          allocateWithHeader(3 * Long.BYTES + command.command().size())
-              .putLong(number.session().value())
-              .putLong(number.sequence())
-              .putLong(number.lowestUnanswered())
-              .put(command.command().buffer())
-              .array());
-    }
-    if (entry instanceof SessionEntry.KeepAlive keepAlive) {
-      return Bytes.wrap(
-          allocateWithHeader(2 * Long.BYTES)
-              .putLong(keepAlive.session().value())
-              .putLong(keepAlive.lowestUnanswered())
-              .array());
-    }
-    var close = (SessionEntry.Close) entry;
-    return Bytes.wrap(allocateWithHeader(Long.BYTES).putLong(close.session().value()).array());
+    return switch (entry) {
+      case SessionEntry.Open open -> {
+        var limits = open.limits();
+        yield Bytes.wrap(
+            allocateWithHeader(Long.BYTES + LIMITS_BYTES)
+                .putLong(open.session().value())
+                .putLong(limits.expireAfterMillis())
+                .putInt(limits.maxSessions())
+                .putLong(limits.maxTotalReplyBytes())
+                .putInt(limits.maxInFlight())
+                .array());
+      }
+      case SessionEntry.Command command -> {
+        var number = command.number();
+        yield Bytes.wrap(
+            allocateWithHeader(3 * Long.BYTES + command.command().size())
+                .putLong(number.session().value())
+                .putLong(number.sequence())
+                .putLong(number.lowestUnanswered())
+                .put(command.command().buffer())
+                .array());
+      }
+      case SessionEntry.KeepAlive keepAlive ->
+          Bytes.wrap(
+              allocateWithHeader(2 * Long.BYTES)
+                  .putLong(keepAlive.session().value())
+                  .putLong(keepAlive.lowestUnanswered())
+                  .array());
+      case SessionEntry.Close close ->
+          Bytes.wrap(allocateWithHeader(Long.BYTES).putLong(close.session().value()).array());
+    };
   }
 
   private static ByteBuffer allocateWithHeader(int bodyBytes) {
