@@ -19,12 +19,14 @@ import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.Prune;
 import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.client.EventClient;
@@ -258,10 +260,12 @@ class RepairImpactTest {
   @DisplayName("a missing event is also found behind more events than one inspection reads")
   void gapInLongHistory() throws Exception {
     append(ID);
-    for (var number = 3; number <= 42; number++) {
-      store.write(Append.imported(ID, List.of(TestEvents.event(number, "w", 1 << 20)), List.of()));
+    for (var number = 3; number <= 1200; number++) {
+      store.write(Append.imported(ID, List.of(TestEvents.event(number, "w", 32_000)), List.of()));
     }
-    store.write(new SaveSnapshot(ID, TestEvents.snapshot(42, 1)));
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(1200, 1)));
+    assertThat(await(changes.ask(new Inspect(ID, new SequenceRange(1, 1200)))).unreadTo())
+        .isPositive();
 
     assertThat(risks(preview(CleanupScope.ofId(Data.SNAPSHOTS, ID)))).contains("without event 2,");
   }
