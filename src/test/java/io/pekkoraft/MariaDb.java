@@ -64,7 +64,7 @@ public final class MariaDb implements SqlServer {
 
   @Override
   public String url() {
-    return "jdbc:mariadb://127.0.0.1:" + port + "/shop?user=root&sslMode=disable";
+    return "jdbc:mariadb://127.0.0.1:" + port + "/shop?user=root&sslMode=DISABLED";
   }
 
   @Override
