@@ -45,8 +45,11 @@
     <library.excludes>io/pekkoraft/tool/**,io/pekkoraft/internal/core/raft/wal/ReadOnlyWal*,application.conf,logback.xml,ticket-office*.conf,META-INF/licenses/**</library.excludes>
 
     <pekko.version>1.7.0</pekko.version>
-    <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->
-    <netty.version>4.1.142.Final</netty.version>
+    <!--
+      The older line, so that the library does not lift an application's. It also runs on the newer one.
+      From 4.1.141 on, Netty's core modules fail with an older native transport, which an application may get from R2DBC, for example.
+    -->
+    <netty.version>4.1.140.Final</netty.version>
     <netty-4.2.version>4.2.22.Final</netty-4.2.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <pekko-http.version>1.3.0</pekko-http.version>
@@ -1060,7 +1063,7 @@
                   </excludes>
                 </filter>
                 <filter>
-                  <!-- Keeps x86-64 and ARM64. The other native libraries would add 54 MB. -->
+                  <!-- Keeps x86-64 and ARM64. The other native libraries would add 59 MB. -->
                   <artifact>org.rocksdb:rocksdbjni</artifact>
                   <excludes>
                     <exclude>librocksdbjni-linux32*</exclude>

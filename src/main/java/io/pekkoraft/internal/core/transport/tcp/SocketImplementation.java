@@ -82,7 +82,22 @@ record SocketImplementation(
   private static boolean hasEpoll() {
     return hasClass("io.netty.channel.epoll.Epoll")
         && hasClass("io.netty.channel.epoll.EpollIoHandler") == IS_NETTY_4_2
-        && Epoll.isAvailable();
+        && Epoll.isAvailable()
+        && hasMatchingNativeLibrary();
+  }
+
+  /**
+   * Returns true if epoll's native library has the functions that the module {@code
+   * netty-transport-native-unix-common} calls. An older library may lack some of them. Netty
+   * reports such a library as available, but every connection then fails.
+   */
+  private static boolean hasMatchingNativeLibrary() {
+    try {
+      Class.forName("io.netty.channel.unix.Errors", true, Channel.class.getClassLoader());
+      return true;
+    } catch (ClassNotFoundException | LinkageError e) {
+      return false;
+    }
   }
 
   private static boolean hasClass(String name) {

@@ -44,7 +44,8 @@ class SocketImplementationTest {
     "none, (?!.*epoll).*",
     "(?!.*epoll).*, none",
     ".*epoll.*, (?!.*epoll).*",
-    "(?!.*epoll).*, .*epoll.*"
+    "(?!.*epoll).*, .*epoll.*",
+    "(?!.*unix-common).*, .*unix-common.*"
   })
   void usesJdkSocketsWithoutMatchingEpoll(String of41, String of42) throws Exception {
     assertThat(run(OpenChannel.class, of41, of42)).isEqualTo("NioSocketChannel");
