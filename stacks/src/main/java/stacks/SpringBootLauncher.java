@@ -10,7 +10,9 @@ import stacks.check.Scenario;
 
 /** Each node is a Spring application. Classes, settings and RocksDB load from nested jars. */
 public final class SpringBootLauncher {
-  @Bean
+  // Pekko's shutdown hook stops the system. Spring would also call close(), which is a crash in this
+  // scenario, and the hook would then wait for its timeout.
+  @Bean(destroyMethod = "")
   ActorSystem<?> actorSystem(Config config) {
     return ActorSystem.create(
         Behaviors.empty(), "application", config.withFallback(ConfigFactory.load()));

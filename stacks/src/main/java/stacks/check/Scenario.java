@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.cfg.PackageVersion;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.netty.channel.Channel;
+import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -16,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.apache.pekko.Version;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -101,6 +104,7 @@ public final class Scenario {
     Counts.startProjection(nodes.get(2), SHARDED.name());
     Counts.awaitRows(nodes.get(1), ENTITIES, new Counts.Row(1));
 
+    awaitLeaseRenewals(nodes.get(0));
     crash(nodes.subList(0, 1));
     raiseAll(nodes.get(1), 2, 2);
     crash(nodes);
@@ -150,6 +154,31 @@ public final class Scenario {
       nodes.add(node);
     }
     return nodes;
+  }
+
+  /**
+   * Waits until the node has renewed its member lease twice, so that the other nodes know that it
+   * holds a lease. An earlier crash is left to Pekko's failure detector, which is turned off here.
+   */
+  private static void awaitLeaseRenewals(ActorSystem<?> node) {
+    var downing = DowningExtension.get(node);
+    var last = new AtomicReference<>(Optional.<Duration>empty());
+    var renewals = new AtomicInteger();
+    await(
+        Patterns.retry(
+            () -> {
+              var remaining = downing.remainingLease();
+              var before = last.getAndSet(remaining);
+              if (before.isPresent() && remaining.orElseThrow().compareTo(before.get()) > 0) {
+                renewals.incrementAndGet();
+              }
+              return renewals.get() < 2
+                  ? CompletableFuture.failedStage(new IllegalStateException("No renewals yet."))
+                  : CompletableFuture.completedStage(true);
+            },
+            3000,
+            Duration.ofMillis(20),
+            node));
   }
 
   private static void crash(List<ActorSystem<?>> nodes) {
