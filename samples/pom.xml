@@ -8,7 +8,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <pekko.version>1.6.0</pekko.version>
+    <pekko.version>1.2.1</pekko.version>
     <pekko-raft.version>0.4.0</pekko-raft.version>
   </properties>
 

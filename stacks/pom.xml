@@ -75,7 +75,7 @@
           <plugin>
             <groupId>net.alchim31.maven</groupId>
             <artifactId>scala-maven-plugin</artifactId>
-            <version>4.10.3</version>
+            <version>4.10.0</version>
             <configuration>
               <scalaVersion>${scala-compiler}</scalaVersion>
               <excludes><exclude>${other-scala}</exclude><exclude>${other-idioms}</exclude></excludes>
@@ -94,7 +94,7 @@
       <id>scala-3</id>
       <properties>
         <scala>3</scala>
-        <scala-compiler>3.3.9</scala-compiler>
+        <scala-compiler>3.3.8</scala-compiler>
         <other-scala>**/NamedArguments.scala</other-scala>
         <other-idioms>none</other-idioms>
       </properties>
