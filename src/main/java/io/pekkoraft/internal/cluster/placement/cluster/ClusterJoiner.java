@@ -206,7 +206,8 @@ public final class ClusterJoiner {
 
   /**
    * Joins through the seed nodes, or through the members that Cluster Bootstrap has discovered.
-   * Pekko and Bootstrap would do the same, but they retry only once per {@code seed-node-timeout}.
+   * Pekko and Bootstrap would do the same, but while no member answers, most nodes would retry only
+   * once per {@code seed-node-timeout}.
    */
   private void joinSeedNodes(Address self, long nowNanos) {
     var seeds = cluster.seedNodes();

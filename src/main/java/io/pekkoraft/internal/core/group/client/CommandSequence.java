@@ -9,11 +9,12 @@ import java.util.function.LongFunction;
 /**
  * Numbers the commands of one client session (thesis §6.3), and sends them in that order.
  *
- * <p>The group applies a command only after its predecessor, and rejects a command that arrives too
- * early. If each rejected command were retried on its own timer, most retries would arrive too
- * early again. Therefore the {@link RequestRetrier} retries only the oldest unanswered command.
- * When it sends that command to a leader, this class normally sends the later commands after it to
- * the same leader (go-back-N, as in TCP).
+ * <p>The group applies a command only after its predecessor, unless the client has given up on the
+ * predecessor. The group rejects a command that arrives too early. If each rejected command were
+ * retried on its own timer, most retries would arrive too early again. Therefore the {@link
+ * RequestRetrier} retries only the oldest unanswered command. When it sends that command to a
+ * leader, this class normally sends the later commands after it to the same leader (go-back-N, as
+ * in TCP).
  *
  * <p>For example, commands 5 to 9 are in flight, and the leader rejects 6 because it is overloaded.
  * Commands 7 to 9 now arrive too early, so they are rejected too. When 5 is answered, the client

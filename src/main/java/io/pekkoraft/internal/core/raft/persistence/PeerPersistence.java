@@ -112,9 +112,11 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   }
 
   /**
-   * Stops retaining the log entries up to and including {@code through} for followers, regardless
-   * of any {@link Retain} request. The request does not delete anything itself. It takes effect
-   * when the next snapshot is recorded or the next {@code Retain} request arrives.
+   * Stops retaining the log entries up to and including {@code through} for followers, even if a
+   * {@link Retain} request asks for them. Entries are released in blocks, so they may remain if
+   * their block also contains later entries that are still retained. The request does not delete
+   * anything itself. It takes effect when the next snapshot is recorded or the next {@code Retain}
+   * request arrives.
    */
   record Discard(LogIndex through) implements Command {}
 
