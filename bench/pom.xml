@@ -35,11 +35,11 @@
     <pcollections.version>5.0.0</pcollections.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <sofajraft.version>1.4.1</sofajraft.version>
-    <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
-    <microraft.version>0.7</microraft.version>
+    <jgroups-raft.version>1.1.6.Final</jgroups-raft.version>
+    <microraft.version>0.9</microraft.version>
     <ratis.version>3.3.0</ratis.version>
-    <aeron.version>1.47.4</aeron.version>
-    <jetcd.version>0.8.4</jetcd.version>
+    <aeron.version>1.51.0</aeron.version>
+    <jetcd.version>0.8.7</jetcd.version>
 
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jfreechart.version>1.5.6</jfreechart.version>
