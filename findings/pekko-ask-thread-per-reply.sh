@@ -8,6 +8,7 @@
 # Output seen (1000 asks, one after the other, Java 17):
 #   2 processors: the stages after 1000 asks ran on 1000 threads
 #   4 processors: the stages after 1000 asks ran on 1 to 3 threads
+# Run it with Java 17. In Java 25, CompletableFuture always uses the common pool.
 # Exits with 1 when fewer than 900 threads are counted with two processors, or more than 3 with four.
 set -euo pipefail
 work=$(mktemp -d)
