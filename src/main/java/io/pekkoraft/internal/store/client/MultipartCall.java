@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.store.client;
 
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.SizeLimit;
@@ -77,7 +79,19 @@ record MultipartCall(Function<byte[], CompletionStage<byte[]>> link, Executor ex
     var size = in.integer();
     SizeLimit.REQUEST.require(size);
     return CompletableFuture.supplyAsync(() -> ByteBuffer.allocate(size), executor)
-        .thenCompose(whole -> download(id, whole));
+        .thenCompose(whole -> download(id, whole))
+        .exceptionallyCompose(failure -> CompletableFuture.failedStage(lostReply(failure)));
+  }
+
+  /**
+   * Returns the error for a large reply that could not be fetched. The server has already executed
+   * the request, so the caller must not receive an error such as {@code Overloaded}, which promises
+   * that the request had no effect.
+   */
+  private static OutcomeUnknown lostReply(Throwable failure) {
+    return new OutcomeUnknown(
+        "The request was executed, but its reply could not be fetched. "
+            + ExceptionCauses.unwrapped(failure).getMessage());
   }
 
   private CompletionStage<byte[]> download(long id, ByteBuffer whole) {

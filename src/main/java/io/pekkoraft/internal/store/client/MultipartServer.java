@@ -108,8 +108,9 @@ final class MultipartServer {
 
   /**
    * Returns the error for a transfer that has been dropped. {@code Overloaded} promises that the
-   * request had no effect. This holds for an incomplete request, which has not been executed, and
-   * for a read. The server assumes that only reads have large replies.
+   * request had no effect. This holds for an incomplete request, which has not been executed. If
+   * the transfer was that of a reply, {@link MultipartCall} replaces the error with {@code
+   * OutcomeUnknown}.
    */
   private static Overloaded expired() {
     return new Overloaded("The transfer of a large value has stalled. Send the request again.");

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.store.client;
 
-import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
@@ -75,7 +74,7 @@ public final class StoreRequest<R> implements WriterClient.Message {
    * Returns true if a request is retried after this failure. A request is retried even after an
    * unknown outcome, because the group's writer (the actor that serves requests on the leader's
    * node) normally recognizes a write that it has already stored. {@link #mayHideEarlierAttempt}
-   * describes two exceptions.
+   * describes the exceptions.
    */
   static boolean repeatsAfter(@Nullable Throwable failure) {
     return failure instanceof NotLeader
@@ -101,24 +100,25 @@ public final class StoreRequest<R> implements WriterClient.Message {
 
   /**
    * Returns true if the group's writer can return this failure even though it has stored an earlier
-   * attempt of the same request. This method recognizes two such cases.
+   * attempt of the same request.
    *
-   * <p>First, if the sending node has been evicted (forced to leave the cluster), the writer
-   * rejects the request without checking whether an earlier attempt was stored.
+   * <p>Most failures of a write say nothing about earlier attempts. For example, the writer may be
+   * unable to read the record that an earlier attempt has stored. If the sending node has been
+   * evicted (forced to leave the cluster), the writer does not even look for that record.
    *
-   * <p>Second, some requests store nothing that identifies the request, so a retry can conflict
-   * with later writes. This method assumes that this applies to {@link EventRequest.Fenced}
-   * requests, such as deletions and an operator's replacement of an event, and to {@code Undelete},
-   * which restores a deleted entity. For example, the application deletes a cart, the reply is
-   * lost, and the customer saves a new cart. The second attempt of the deletion then fails with a
-   * conflict.
+   * <p>A {@link SequenceConflict} normally proves that no attempt was stored. However, some
+   * requests store nothing that identifies the request, so a retry can conflict with later writes.
+   * This method assumes that this applies to {@link EventRequest.Fenced} requests, such as
+   * deletions and an operator's replacement of an event, and to {@code Undelete}, which restores a
+   * deleted entity. For example, the application deletes a cart, the reply is lost, and the
+   * customer saves a new cart. The second attempt of the deletion then fails with a conflict.
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {
     if (failure instanceof SequenceConflict) {
       return request instanceof EventRequest.Fenced || request instanceof EventRequest.Undelete;
     }
-    return failure instanceof CommandRefused refused
-        && refused.reason() == CommandRefused.Reason.EVICTED;
+    return request instanceof EventRequest.IdRequest
+        && !(request instanceof EventRequest.EntityRead);
   }
 
   /**

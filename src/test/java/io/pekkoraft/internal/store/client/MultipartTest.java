@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.store.TestEvents.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.store.ManualHost;
 import io.pekkoraft.internal.store.TestEvents;
@@ -22,6 +23,7 @@ class MultipartTest {
   private final List<ByteString> handled = new ArrayList<>();
   private CompletableFuture<ByteString> reply = CompletableFuture.completedFuture(body(1));
   private int messagesUntilCut = Integer.MAX_VALUE;
+  private int messagesUntilStall = Integer.MAX_VALUE;
   private final MultipartServer server =
       new MultipartServer(
           (request, reserve, earlierParts) -> {
@@ -51,6 +53,9 @@ class MultipartTest {
 
   private CompletionStage<byte[]> transmit(byte[] message) {
     assertThat(message.length).isLessThan(PART + 32);
+    if (messagesUntilStall-- == 0) {
+      host.pass(MultipartServer.PATIENCE.multipliedBy(2));
+    }
     return messagesUntilCut-- == 0
         ? new CompletableFuture<>()
         : server
@@ -85,6 +90,20 @@ class MultipartTest {
     assertThat(send(1)).isCompletedWithValue(body(1));
     slow.completeExceptionally(new NotLeader(Optional.empty()));
     assertThat(send(2 * PART)).isCompletedWithValue(body(1));
+  }
+
+  @Test
+  @DisplayName("a stalled transfer claims to have had no effect only if the request has not run")
+  void stalledTransfer() {
+    reply = CompletableFuture.completedFuture(body(3 * PART));
+
+    messagesUntilStall = 2;
+    assertThat(failureOf(send(3 * PART))).isInstanceOf(Overloaded.class);
+    assertThat(handled).isEmpty();
+
+    messagesUntilStall = 2;
+    assertThat(failureOf(send(1))).isInstanceOf(OutcomeUnknown.class);
+    assertThat(handled).hasSize(1);
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.pekkoraft.GoldenFile;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -276,6 +277,27 @@ class WriterClientTest implements EventTransport, PeerTransport {
   }
 
   @Test
+  @DisplayName("a write whose reply is lost keeps its unknown outcome if the retry is rejected")
+  void rejectedRetry() {
+    for (var rejection :
+        List.of(
+            new CommandFailed("The event store can't read a record", null),
+            new CommandRefused(CommandRefused.Reason.RECOVERY_FAILED, "Event 1 is missing"),
+            new CommandRefused(CommandRefused.Reason.DISK_FULL, "The disk is full"))) {
+      var lost = new OutcomeUnknown("lost");
+      assertThat(failureAfter(lost, rejection, append("A|1", 1, 1)))
+          .isInstanceOf(OutcomeUnknown.class)
+          .hasMessageContaining(rejection.getMessage());
+      assertThat(failureAfter(new Overloaded("busy"), rejection, append("A|1", 1, 1)))
+          .as("the first attempt had no effect")
+          .hasSameClassAs(rejection);
+      assertThat(failureAfter(lost, rejection, replay("A|1", 1)))
+          .as("a read has no effect")
+          .hasSameClassAs(rejection);
+    }
+  }
+
+  @Test
   @DisplayName("a deletion whose reply is lost is not reported as a conflict with a later write")
   void writtenAfterLostDeletion() {
     store.execute(append("A|1", 1, 2));
@@ -326,13 +348,19 @@ class WriterClientTest implements EventTransport, PeerTransport {
 
   /** The failure that the caller gets if the second attempt of a request has a conflict. */
   private Throwable conflictAfter(RaftException firstFailure, EventRequest<?> request) {
+    return failureAfter(firstFailure, new SequenceConflict("changed"), request);
+  }
+
+  /** The failure that the caller gets if the first two attempts of a request fail. */
+  private Throwable failureAfter(
+      RaftException firstFailure, RuntimeException secondFailure, EventRequest<?> request) {
     isHolding = true;
     lists.clear();
     var result = ask(request);
     host.pass(Duration.ofSeconds(1));
     lists.get(0).end(0, firstFailure);
     host.pass(Duration.ofSeconds(1));
-    lists.get(1).end(0, new SequenceConflict("changed"));
+    lists.get(1).end(0, secondFailure);
     host.runTasks();
     return failureOf(result);
   }
