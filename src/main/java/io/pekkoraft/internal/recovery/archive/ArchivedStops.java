@@ -184,6 +184,15 @@ public record ArchivedStops(Archive archive) {
     createPromotion(takeover.promotion());
   }
 
+  /**
+   * Keeps the command that has recorded this promotion from revoking it. Returns false if the
+   * promotion has already been revoked.
+   */
+  public boolean share(String promotion) {
+    mark(nameOf(promotion, SHARED));
+    return !isRevoked(promotion);
+  }
+
   /** Returns the number of times that {@code ctl open --force} has been run. */
   public long reopenings() {
     return OperatorNotes.ofReopenings(archive).count();

@@ -112,6 +112,12 @@ public final class Promotion {
   private Optional<ArchivedStops.Claim> claim = Optional.empty();
 
   /**
+   * True if {@link #claim} is present, and the command that has written the fencing object can no
+   * longer revoke it.
+   */
+  private boolean isFormerShutOut;
+
+  /**
    * The final segment at which {@code FENCING} has fenced the closed former cluster, or empty if
    * the cluster was not fenced at a final segment.
    */
@@ -309,6 +315,7 @@ public final class Promotion {
           "The former cluster has just been opened again, or another standby has been promoted at"
               + " the same time. See `pekko-raft ctl status`.");
     }
+    isFormerShutOut = true;
   }
 
   /**
@@ -325,13 +332,20 @@ public final class Promotion {
   }
 
   private void fenceIfWritable(Runnable write) {
+    var hasFailed = false;
     try {
       write.run();
     } catch (BackupException e) {
-      // Ignore the failure, because the write may have succeeded nevertheless. If no fencing object
-      // is found below, the decision contains a warning.
+      // Continue, because the write may have succeeded nevertheless. If it has not, the decision
+      // contains a warning.
+      hasFailed = true;
     }
     claim = ifReadable(() -> stops.claimOf(plan.id())).flatMap(it -> it);
+    // After a failed write, the fencing object may belong to a stalled command, which will revoke
+    // it on finding that the former cluster has been opened.
+    isFormerShutOut =
+        claim.isPresent()
+            && (!hasFailed || ifReadable(() -> stops.share(claim.get().promotion())).orElse(false));
   }
 
   private boolean tryToFenceAtFinalSegment() {
@@ -355,7 +369,7 @@ public final class Promotion {
     var losses = lossesOf(choice);
     if (isOthers(claim)) {
       losses.add(OTHER_STANDBY);
-    } else if (claim.isEmpty() && offer.stop().isPresent()) {
+    } else if (!isFormerShutOut && offer.stop().isPresent()) {
       losses.add("The former cluster is closed, but can be opened again, and accept later writes.");
     }
     var takeover =
@@ -452,7 +466,7 @@ public final class Promotion {
             decision.cluster(),
             decision.highestOffset(),
             losses,
-            claim.isPresent(),
+            isFormerShutOut,
             Optional.empty(),
             decision.takeover(),
             decision.erasure());
@@ -683,7 +697,7 @@ public final class Promotion {
         cluster,
         highest,
         losses,
-        claim.isPresent(),
+        isFormerShutOut,
         fencedAt.map(FinalSegment::stop),
         takeover,
         erasure);

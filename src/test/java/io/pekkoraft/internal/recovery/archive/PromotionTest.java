@@ -10,6 +10,7 @@ import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
+import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
 import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import io.pekkoraft.internal.store.schema.WriterHandover;
@@ -25,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -178,6 +180,47 @@ class PromotionTest extends StandbyFixture {
         assertThat(stops().promotion()).as("the fence, at access %d", access).isPresent();
       }
     }
+  }
+
+  @Test
+  @DisplayName("a forced promotion does not report a fence that a stalled command then removes")
+  void fenceOfStalledCommand() {
+    start(1);
+    var stop = stopCluster();
+    var last = stops().finalSegment().orElseThrow();
+    var forced = new AtomicReference<StandbyCoordination.Decision>();
+    during(
+        "claimOf",
+        () -> {
+          stops().resume(stop);
+          store.upload =
+              upload -> {
+                throw store.failure("", new IOException("access denied"));
+              };
+          forced.set(tryToPromote(/* isForced= */ true));
+          store.upload = Runnable::run;
+        });
+
+    assertThat(stops().promote(last, "stalled")).isFalse();
+
+    assertThat(stops().promotion()).isEmpty();
+    assertThat(forced.get().warnings()).anyMatch(it -> it.contains("NOT shut out"));
+  }
+
+  @Test
+  @DisplayName("a forced promotion reports a fence whose write has succeeded despite an error")
+  void fenceDespiteError() {
+    start(1);
+    store.upload =
+        upload -> {
+          upload.run();
+          if (store.objects.containsKey("promoted")) {
+            store.upload = Runnable::run;
+            throw store.failure("", new IOException("timeout"));
+          }
+        };
+
+    assertThat(promote(/* isForced= */ true).isFormerShutOut()).isTrue();
   }
 
   @Test
