@@ -197,7 +197,7 @@ final class ExportLines {
                 head.erasedAt(),
                 !head.exists(),
                 head.firstOffset(),
-                origin(List.of())));
+                origin()));
       }
       if (selection.after().filter(after -> group.endsBy(qualified, head, after)).isEmpty()) {
         group.events(qualified, head, ExportLines.this::isSelectedEvent, this::event);
@@ -210,6 +210,7 @@ final class ExportLines {
 
     private void event(EventRecord event, long offset, long skipped) {
       var tags = event.tags().stream().sorted().toList();
+      var values = Stream.concat(Stream.of(event.payload()), event.metadata().stream());
       add(
           new ExportLine.Event(
               namespace,
@@ -223,7 +224,7 @@ final class ExportLines {
               event.metadata().map(Value::of),
               event.adapterManifest(),
               event.writer(),
-              origin(tags)));
+              Optional.of(LineOrigin.of(qualified, tags, values))));
     }
 
     private void snapshot(SnapshotRecord snapshot) {
@@ -235,7 +236,7 @@ final class ExportLines {
               time(snapshot.timestamp()),
               Value.of(snapshot.payload()),
               snapshot.metadata().map(Value::of),
-              origin(List.of())));
+              origin()));
     }
 
     private void state(StateRecord state, long offset) {
@@ -251,12 +252,12 @@ final class ExportLines {
                 tags,
                 state.payload().isEmpty(),
                 state.payload().map(Value::of),
-                origin(tags)));
+                Optional.of(LineOrigin.of(qualified, tags, state.payload().stream()))));
       }
     }
 
-    private Optional<LineOrigin> origin(List<String> tags) {
-      return Optional.of(new LineOrigin(qualified, tags));
+    private Optional<LineOrigin> origin() {
+      return Optional.of(new LineOrigin(qualified, List.of()));
     }
   }
 

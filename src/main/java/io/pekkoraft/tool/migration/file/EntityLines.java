@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * {@code ctl export} writes) into rows for the import, and checks that each persistence id has one
  * complete history. It also looks for edits that were made to events or states after the export.
  * For this purpose, these lines are exported with an <em>origin</em> ({@link LineOrigin}), which
- * records their original id and tags.
+ * records their original id and tags, and a checksum of their bytes.
  *
  * <p>An edit may have dropped a line, or renamed only some of an entity's lines, and the entity
  * would then recover a wrong state. This class therefore tracks on disk which sequence number each
@@ -176,7 +176,8 @@ final class EntityLines {
             Set.copyOf(line.tags()));
     offsets.add(new SourceRow(id, new EntityItem.Event(event), line.offset()), history.exportedId);
     var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream());
-    var now = new LineOrigin(id, line.tags());
+    var stored = Stream.concat(Stream.of(event.payload()), event.metadata().stream());
+    var now = LineOrigin.of(id, line.tags(), stored);
     noteEdit(id, isEdited(line.origin(), now, line.offset(), values));
     line.origin().ifPresent(origin -> missing.inheritMarks(origin, now));
   }
@@ -210,27 +211,23 @@ final class EntityLines {
         "A state needs a revision from 1, at most one tag, and a payload unless it is deleted.");
     var tag = String.join("", line.tags());
     var time = millis(line.timestamp());
+    var payload = line.payload().map(LinePayloads::of);
     EntityItem state =
         line.deleted()
             ? new EntityItem.DeletedState(line.revision(), time, tag)
-            : new EntityItem.State(
-                line.revision(), time, LinePayloads.of(line.payload().get()), tag);
+            : new EntityItem.State(line.revision(), time, payload.get(), tag);
     offsets.add(new SourceRow(id, state, line.offset()), history.exportedId);
-    noteEdit(
-        id,
-        isEdited(
-            line.origin(),
-            new LineOrigin(id, line.tags()),
-            line.offset(),
-            line.payload().stream()));
+    var now = LineOrigin.of(id, line.tags(), payload.stream());
+    noteEdit(id, isEdited(line.origin(), now, line.offset(), line.payload().stream()));
   }
 
   /**
    * Returns true if a line counts as edited.
    *
-   * <p>An exported line has an origin. It is edited if its id or its tags differ from the origin,
-   * or if its offset has been removed. It is also edited if a payload has no {@code base64} value
-   * (the stored bytes), because a user who changes a payload's JSON must delete that value.
+   * <p>An exported line has an origin. It is edited if its id, its tags or its bytes differ from
+   * the origin, or if its offset has been removed. It is also edited if a payload has no {@code
+   * base64} value (the stored bytes), because a user who changes a payload's JSON must delete that
+   * value.
    *
    * <p>A line without an origin is treated as added by the user. It counts as an edit if it
    * specifies an offset, because the exported projections may already have passed that offset and
@@ -240,7 +237,7 @@ final class EntityLines {
   private boolean isEdited(
       Optional<LineOrigin> origin, LineOrigin now, long offset, Stream<ExportLine.Value> values) {
     return origin.isPresent()
-        ? !origin.get().equals(now) || offset == 0 || values.anyMatch(LinePayloads::isEdited)
+        ? !origin.get().matches(now) || offset == 0 || values.anyMatch(LinePayloads::isEdited)
         : offset != 0 && header.offset() != 0;
   }
 

@@ -142,7 +142,7 @@ final class MissingHistory {
    * @param now the id and the tags that this line has in the file
    */
   void inheritMarks(LineOrigin exported, LineOrigin now) {
-    if (exported.equals(now)) {
+    if (exported.hasIdAndTagsOf(now)) {
       return;
     }
     var former = topicsOf(exported);

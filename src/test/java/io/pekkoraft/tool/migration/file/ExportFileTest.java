@@ -167,6 +167,33 @@ class ExportFileTest {
   }
 
   @Test
+  @DisplayName("other bytes in an exported event or state are an edit, but another manifest is not")
+  void editedBytes() throws IOException {
+    var file =
+        """
+        {'type':'header','format':1,'timestamp':1,'offset':'9'}
+        {'type':'entity','id':'a','highestSequenceNr':1,'origin':'AWEA'}
+        {'type':'event','id':'a','sequenceNr':1,'offset':'1','payload':{'serializerId':2,'base64':'MQ=='},\
+        'metadata':{'serializerId':2,'base64':'Mg=='},'origin':'AWEA4IjXmgc='}
+        {'type':'state','id':'a','revision':1,'offset':'2','payload':{'serializerId':2,'base64':'Mw=='},\
+        'origin':'AWEAlNK7jgc='}
+        {'type':'end','count':3}
+        """;
+    assertThat(read(file, false)).hasSize(2);
+    assertThat(read(file.replace("'base64'", "'manifest':'Renamed','base64'"), false)).hasSize(2);
+
+    for (var edited :
+        List.of(
+            file.replace("MQ==", "OQ=="),
+            file.replace("Mg==", "OQ=="),
+            file.replace("Mw==", "OQ=="),
+            file.replaceFirst("'metadata':\\{.*?},", ""))) {
+      assertThatThrownBy(() -> read(edited, false), edited).hasMessageContaining("were edited");
+      assertThat(read(edited, true)).hasSize(2);
+    }
+  }
+
+  @Test
   @DisplayName("any edit of an id or a tag leaves out all projections, and needs a confirmation")
   void edited() throws IOException {
     var event = "'id':'b','sequenceNr':1";
