@@ -96,13 +96,15 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * Returns true if the id's last event is stored and its offset is at most {@code offset}. In that
-   * case, the id has no event with a higher offset, unless its events were imported with {@code
-   * --accept-unordered-offsets}.
+   * Returns true if the id's last event shows that the id has no event above {@code offset}. The
+   * last event shows nothing for an offset within an imported history, because an import with
+   * {@code --accept-unordered-offsets} may have given an earlier event a higher offset.
    */
   public boolean endsBy(String id, EntityHead head, long offset) {
     var last = handle.get(new Keys(id).event(head.highest()));
-    return last.isPresent() && EventRules.Stored.decode(last.get()).offset() <= offset;
+    return last.isPresent()
+        && EventRules.Stored.decode(last.get()).offset() <= offset
+        && HistoryImport.lastOffset(handle, Slices.sliceOf(id)) <= offset;
   }
 
   /** Visits the snapshots of an id, the newest first. */

@@ -255,7 +255,7 @@ public final class JdbcSource implements MigrationSource {
           """
           SELECT *, deleted AND number = high AND EXISTS (SELECT FROM %1$s e WHERE persistence_id = id AND NOT deleted) AS ends
           FROM (SELECT persistence_id, number, place, bytes, deleted, %5$s AS manifest,
-              lag(CASE WHEN NOT deleted THEN place END) OVER (ORDER BY number) AS previous
+              CASE WHEN NOT deleted THEN lag(place) OVER (PARTITION BY deleted ORDER BY number) END AS previous
             FROM %1$s r WHERE persistence_id = id AND number >= CASE WHEN low < 0 THEN %2$d ELSE low END) r
           WHERE bytes > %3$d OR least(number, place) < 1 OR place >= %4$d OR place < previous OR deleted AND number = high
             OR manifest LIKE 'akka.%%'

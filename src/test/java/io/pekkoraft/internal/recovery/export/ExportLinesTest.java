@@ -189,4 +189,14 @@ class ExportLinesTest {
 
     assertThat(names(after, next)).containsExactly("event a 2", "state a");
   }
+
+  @Test
+  @DisplayName("an increment finds an imported event whose successor has a lower offset")
+  void incrementOfUnorderedOffsets() {
+    var events = List.of(event(1, "w", 1), event(2, "w", 1));
+    group.execute(Append.imported("a", events, List.of(9L, 5L)));
+    var after = new Selection(empty(), empty(), empty(), Optional.of(7L));
+
+    assertThat(names(after, lastOffset())).containsExactly("event a 1");
+  }
 }

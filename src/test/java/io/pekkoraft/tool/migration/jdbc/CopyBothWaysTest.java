@@ -296,6 +296,15 @@ class CopyBothWaysTest implements PassRunner.Progress {
   }
 
   @Test
+  @DisplayName("unordered offsets are also found if a deleted row lies between the two events")
+  void unorderedAcrossDeletedRow() throws Exception {
+    postgres.execute(events("a", "3, 3") + EVENTS.formatted("a", "n = 2", 1, "1, 2"));
+
+    assertThatThrownBy(this::plan)
+        .hasMessageContainingAll("--accept-unordered-offsets", "Event 3 of a");
+  }
+
+  @Test
   @DisplayName(
       "one run names all obstacles and writes nothing, and an outdated snapshot can be skipped")
   void obstacles() throws Exception {
