@@ -41,6 +41,11 @@ final class CassandraHistory {
   private static final String RESTORED =
       "These deleted events are restored from the tag view. Keep the snapshots of their entities,"
           + " because a recovery without a snapshot would replay the restored events.";
+  private static final String RESTORED_BELOW_END =
+      "These events are the last of their entities, and are deleted, but the tag view has only"
+          + " earlier events. If those were restored, the entity's highest sequence number would"
+          + " decrease. Persist one more event for each of these entities, or pass"
+          + " --tag-only=drop.";
   private static final String GAP =
       "Each of these events follows a gap in the sequence numbers, and the entity's recovery needs"
           + " the missing events. If the missing events were just written, run the command again."
@@ -93,6 +98,9 @@ final class CassandraHistory {
 
   private boolean hasBegun;
 
+  /** The sequence number of the last event that was added to the timeline, or 0. */
+  private long lastKept;
+
   CassandraHistory(
       String id,
       CassandraDecisions decisions,
@@ -136,6 +144,9 @@ final class CassandraHistory {
   void end() {
     endNumber();
     beginAfter(deletedTo);
+    if (0 < lastKept && lastKept < deletedTo) {
+      findings.obstacle(RESTORED_BELOW_END, "Event " + deletedTo + " of " + id);
+    }
   }
 
   private void endNumber() {
@@ -228,6 +239,7 @@ final class CassandraHistory {
       position = row.time();
     }
     timeline.add(position, id, new EntityItem.Event(event.withTags(tags)), notInView);
+    lastKept = number;
   }
 
   private void beginAfter(long deleted) {

@@ -110,6 +110,21 @@ class CassandraHistoryTest {
   }
 
   @Test
+  @DisplayName("restored events must not lower the highest sequence number of their entity")
+  void restoredBelowDeletion() {
+    deletedTo = 3;
+    snapshot = 3;
+    tagOnly = TagOnly.RESTORE;
+
+    assertThatThrownBy(() -> copy(inView("A2", 2, "t")))
+        .hasMessageContainingAll("--tag-only=drop", "Event 3 of e");
+    assertThat(copy(inView("A2", 2, "t"), inView("A3", 3, "t")).history())
+        .isEqualTo("deleted1 A2 A3");
+    tagOnly = TagOnly.DROP;
+    assertThat(copy(inView("A2", 2, "t")).history()).isEqualTo("deleted3");
+  }
+
+  @Test
   @DisplayName("an event that a projection may not have reached is dropped only by force")
   void unprojected() {
     deletedTo = 2;
