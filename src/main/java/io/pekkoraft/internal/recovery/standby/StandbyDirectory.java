@@ -191,16 +191,20 @@ final class StandbyDirectory implements AutoCloseable {
     this.founders = founders;
     this.noteFile = noteIn(path);
     this.note = Note.first(run);
-    this.isFinished = inspect(path, archive, run) == State.FINISHED;
+    var state = inspect(path, archive, run);
     try {
-      if (isFinished) {
-        deleteStaged(path);
-      } else {
+      if (state != State.FINISHED) {
         DataDirectory.create(staged);
         lock = DirectoryLock.take(staged).orElseThrow(() -> refusal(path, IN_USE));
         // Check again, because another process may have used the directory before this process
         // acquired the lock.
-        inspect(path, archive, run);
+        state = inspect(path, archive, run);
+      }
+      this.isFinished = state == State.FINISHED;
+      if (isFinished) {
+        close();
+        deleteStaged(path);
+      } else {
         save(noteFile.read().orElse(note));
       }
     } catch (IOException e) {
