@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -358,14 +357,14 @@ final class PlacementCommands {
     }
 
     /**
-     * Returns the number of replicas that are left on the node, ignoring lost data directories. The
-     * result is at least 1 until the node can be stopped.
+     * Returns the number of replicas that are left on the node. The result is at least 1 until the
+     * node can be stopped. The replicas in a lost data directory count until they have been
+     * replaced, because the command promises that all replicas of the node exist elsewhere.
      */
     private int replicasLeft(PlacementStatus placement) {
       return placement.dataDirs().stream()
-          .filter(dataDir -> dataDir.node().equals(name))
-          .filter(dataDir -> !Set.of(State.DRAINED, State.LOST).contains(dataDir.state()))
-          .mapToInt(dataDir -> Math.max(1, dataDir.replicas()))
+          .filter(dataDir -> dataDir.node().equals(name) && dataDir.state() != State.DRAINED)
+          .mapToInt(dataDir -> Math.max(dataDir.state() == State.LOST ? 0 : 1, dataDir.replicas()))
           .sum();
     }
   }

@@ -26,6 +26,25 @@ class PlacementCommandsTest {
   }
 
   @Test
+  @DisplayName("a drain keeps waiting for the replicas of a node that has been declared lost")
+  void lostWhileDraining() throws IOException {
+    var requests = new AtomicInteger();
+    var content =
+        """
+        {"groups": 1, "withoutQuorum": [], "moves": [],
+         "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost", "replicas": %d}]}
+        """;
+    try (var server =
+        StubServer.start(
+            () -> 200, () -> content.formatted(requests.getAndIncrement() == 0 ? 1 : 0))) {
+      var drain = Shell.run("ctl", "-e", server.endpoint(), "drain", "n1").exits(ExitCode.OK);
+
+      assertThat(drain.err()).contains("1 replica left to move");
+      assertThat(requests).hasValue(2);
+    }
+  }
+
+  @Test
   @DisplayName("recover prints its plan, and carries it out only with consent")
   void recoverAsks() throws IOException {
     var requests = new AtomicInteger();
