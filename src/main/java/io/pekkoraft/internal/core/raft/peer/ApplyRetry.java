@@ -79,8 +79,8 @@ public final class ApplyRetry {
   boolean recordResult() {
     isBackoffOver = false;
     var latestFailedEntry = applier.failedEntry();
+    failedEntry.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
     if (latestFailedEntry.isEmpty()) {
-      failedEntry.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
       if (failedEntry.isPresent()) {
         // The failed entry was not applied, but did not fail again either. This means that the log
         // contains a SKIP entry for it, which is not committed yet. A new leader may truncate the

@@ -13,6 +13,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftEvent.ApplyFailed;
+import io.pekkoraft.admin.RaftEvent.ApplyResumed;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
@@ -81,6 +83,20 @@ class SkippedEntryTest {
         .filteredOn(Effect.TimerScheduled.class::isInstance)
         .extracting(effect -> (Object) ((Effect.TimerScheduled<?>) effect).msg())
         .contains(new RetryApply());
+  }
+
+  @Test
+  @DisplayName("a peer reports that it has passed a failed entry even if the next entry fails too")
+  void nextEntryFails() {
+    var stuck = given().inTerm(1).follower();
+    var unreadable = entry(1, "unreadable");
+    stuck.receives(append(1, P2, at(term(0), index(0)), 3, entry(1, "a"), unreadable, unreadable));
+    stuck.receives(append(1, P2, at(term(1), index(3)), 4, SKIP_INDEX_2));
+
+    assertThat(stuck.events(ApplyFailed.class))
+        .map(ApplyFailed::index)
+        .containsExactly(index(2), index(3));
+    assertThat(stuck.events(ApplyResumed.class)).map(ApplyResumed::index).containsExactly(index(2));
   }
 
   @Test
