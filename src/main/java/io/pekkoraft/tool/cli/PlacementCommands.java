@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -353,18 +354,39 @@ final class PlacementCommands {
             () -> ctl.println(name + " is draining. `ctl placement` shows the progress."));
       }
       var finalPlacement = awaitMoves(placement, this::replicasLeft);
+      requireNotLost(finalPlacement);
       return ctl.show(finalPlacement, () -> ctl.println(name + " can be stopped permanently."));
     }
 
     /**
-     * Returns the number of replicas that are left on the node. The result is at least 1 until the
-     * node can be stopped. The replicas in a lost data directory count until they have been
-     * replaced, because the command promises that all replicas of the node exist elsewhere.
+     * Fails the command if the node has been declared lost. The drain has then ended, although the
+     * other nodes may not have replaced the node's replicas yet.
+     */
+    private void requireNotLost(PlacementStatus placement) {
+      var states =
+          placement.dataDirs().stream()
+              .filter(dataDir -> dataDir.node().equals(name))
+              .map(PlacementStatus.DataDir::state)
+              .toList();
+      if (states.contains(State.LOST) && !states.contains(State.DRAINED)) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            name
+                + " has been declared lost, and some of its replicas may not have been replaced"
+                + " yet. Keep its disk until `ctl placement --wait` reports that the placement is"
+                + " balanced.");
+      }
+    }
+
+    /**
+     * Returns the number of replicas that are left on the node, ignoring lost data directories. The
+     * result is at least 1 until the node can be stopped.
      */
     private int replicasLeft(PlacementStatus placement) {
       return placement.dataDirs().stream()
-          .filter(dataDir -> dataDir.node().equals(name) && dataDir.state() != State.DRAINED)
-          .mapToInt(dataDir -> Math.max(dataDir.state() == State.LOST ? 0 : 1, dataDir.replicas()))
+          .filter(dataDir -> dataDir.node().equals(name))
+          .filter(dataDir -> !Set.of(State.DRAINED, State.LOST).contains(dataDir.state()))
+          .mapToInt(dataDir -> Math.max(1, dataDir.replicas()))
           .sum();
     }
   }

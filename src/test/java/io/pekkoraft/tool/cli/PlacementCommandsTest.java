@@ -26,21 +26,19 @@ class PlacementCommandsTest {
   }
 
   @Test
-  @DisplayName("a drain keeps waiting for the replicas of a node that has been declared lost")
+  @DisplayName("a drain does not report success for a node that is declared lost meanwhile")
   void lostWhileDraining() throws IOException {
-    var requests = new AtomicInteger();
+    var states = List.of("draining", "lost").iterator();
+    // The count of replicas omits the placement group, so the node may still be one of its voters.
     var content =
         """
         {"groups": 1, "withoutQuorum": [], "moves": [],
-         "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost", "replicas": %d}]}
+         "dataDirs": [{"peer": "s1", "node": "n1", "state": "%s", "replicas": 0}]}
         """;
-    try (var server =
-        StubServer.start(
-            () -> 200, () -> content.formatted(requests.getAndIncrement() == 0 ? 1 : 0))) {
-      var drain = Shell.run("ctl", "-e", server.endpoint(), "drain", "n1").exits(ExitCode.OK);
+    try (var server = StubServer.start(() -> 200, () -> content.formatted(states.next()))) {
+      var drain = Shell.run("ctl", "-e", server.endpoint(), "drain", "n1").exits(ExitCode.FAILED);
 
-      assertThat(drain.err()).contains("1 replica left to move");
-      assertThat(requests).hasValue(2);
+      assertThat(drain.err()).contains("n1 has been declared lost", "ctl placement --wait");
     }
   }
 
