@@ -152,9 +152,15 @@ final class EntityLoad {
         ? refused.reason() == CommandRefused.Reason.EVICTED
             || refused.reason() == CommandRefused.Reason.DISK_FULL
         : failure instanceof RaftException.NotLeader
-            || failure instanceof RaftException.OutcomeUnknown
+            || failure instanceof RaftException.OutcomeUnknown && !reportsDamage(failure)
             || failure instanceof RaftException.Overloaded
             || failure instanceof SequenceConflict;
+  }
+
+  /** The unknown outcome of a retried write quotes the error of the last attempt. */
+  private static boolean reportsDamage(Throwable failure) {
+    return Stream.of("can't read a record", "is missing from the replica")
+        .anyMatch(failure.getMessage()::contains);
   }
 
   /** Repeats the request of an operator until it succeeds. */

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.client;
 
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
@@ -104,7 +105,8 @@ public final class StoreRequest<R> implements WriterClient.Message {
    *
    * <p>Most failures of a write say nothing about earlier attempts. For example, the writer may be
    * unable to read the record that an earlier attempt has stored. If the sending node has been
-   * evicted (forced to leave the cluster), the writer does not even look for that record.
+   * evicted (forced to leave the cluster), the writer does not even look for that record. A write
+   * that is too large is an exception, because its earlier attempts had the same size.
    *
    * <p>A {@link SequenceConflict} normally proves that no attempt was stored. However, some
    * requests store nothing that identifies the request, so a retry can conflict with later writes.
@@ -117,8 +119,12 @@ public final class StoreRequest<R> implements WriterClient.Message {
     if (failure instanceof SequenceConflict) {
       return request instanceof EventRequest.Fenced || request instanceof EventRequest.Undelete;
     }
-    return request instanceof EventRequest.IdRequest
-        && !(request instanceof EventRequest.EntityRead);
+    var isWrite =
+        request instanceof EventRequest.IdRequest && !(request instanceof EventRequest.EntityRead);
+    var isTooLarge =
+        failure instanceof CommandRefused refused
+            && refused.reason() == CommandRefused.Reason.TOO_LARGE;
+    return isWrite && !isTooLarge;
   }
 
   /**

@@ -295,6 +295,10 @@ class WriterClientTest implements EventTransport, PeerTransport {
           .as("a read has no effect")
           .hasSameClassAs(rejection);
     }
+    var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
+    assertThat(failureAfter(new OutcomeUnknown("lost"), tooLarge, append("A|1", 1, 1)))
+        .as("the first attempt had the same size")
+        .isInstanceOf(CommandRefused.class);
   }
 
   @Test
