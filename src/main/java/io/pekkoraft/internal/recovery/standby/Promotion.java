@@ -642,7 +642,7 @@ public final class Promotion {
                 : "Not every event group has a replica")
             + " on a node that has reported in the last minute. See `pekko-raft backup standby`,"
             + " and compare this machine's clock with the clocks of the standby's nodes."
-            + (claim.isEmpty()
+            + (!isFormerShutOut
                 ? ""
                 : " The former cluster is shut out already. Repeat this command, or run"
                     + " `pekko-raft ctl open --force` on the former cluster."));
