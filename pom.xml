@@ -118,6 +118,14 @@
         <artifactId>pekko-http-spray-json_${scala.binary.version}</artifactId>
         <version>${pekko-http.version}</version>
       </dependency>
+      <dependency>
+        <!-- Cluster Sharding brings a version of ASM that cannot read the class files of Java 25. Lincheck would then find no race. -->
+        <groupId>org.ow2.asm</groupId>
+        <artifactId>asm-bom</artifactId>
+        <version>9.11.1</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -468,7 +476,7 @@
           <version>${lincheck.version}</version>
           <scope>test</scope>
           <exclusions>
-            <!-- Cluster Sharding brings ASM. Lincheck's newer version would replace it, also in the executable jar. -->
+            <!-- Cluster Sharding brings ASM. Lincheck must not change how it is resolved, because the executable jar contains it too. -->
             <exclusion>
               <groupId>org.ow2.asm</groupId>
               <artifactId>*</artifactId>

@@ -49,14 +49,20 @@ public final class Interleavings {
   public void run(Runnable first, Runnable second) {
     var own = isSwapped ? second : first;
     var other = isSwapped ? first : second;
-    var thread =
-        new Thread(() -> {
-          try {
-            other.run();
-          } catch (RuntimeException | AssertionError e) {
-            failure = e;
+    // Subclass Thread. On Java 25, Lincheck misses races on objects that a thread reaches only
+    // through its Runnable; see findings/lincheck-misses-race-through-runnable.sh. Keep the
+    // declared type, by which Lincheck recognizes the calls of the thread's methods.
+    Thread thread =
+        new Thread() {
+          @Override
+          public void run() {
+            try {
+              other.run();
+            } catch (RuntimeException | AssertionError e) {
+              failure = e;
+            }
           }
-        });
+        };
     thread.start();
     own.run();
     try {
