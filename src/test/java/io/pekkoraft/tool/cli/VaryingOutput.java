@@ -16,6 +16,7 @@ final class VaryingOutput {
           Map.entry("\\b\\d+ (s|min) ago", "<age> ago"),
           Map.entry("for [\\d.]+ (ms|s|min)\\b", "for <duration>"),
           Map.entry("at io\\.pekkoraft\\S+\\.java:\\d+\\)", "at <line of code>"),
+          Map.entry("\"origin\":\"\\p{XDigit}{16}\"", "<checksum of offsets and times>"),
           Map.entry("\\b\\d{18,19}\\b", "<offset>"),
           Map.entry("\"gaps\":\\[.*?]", "<ranges of offsets>"),
           Map.entry("\\b[\\d.]+ ([KMGT]i)?B\\b", "<size>"),

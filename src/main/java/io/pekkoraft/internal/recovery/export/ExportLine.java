@@ -357,6 +357,8 @@ public sealed interface ExportLine {
    * The last line of a complete export.
    *
    * @param count the number of lines between the header and this line
+   * @param origin the {@link HistoryChecksum} at the time of the export. It is empty in a partial
+   *     export, and in an export of version 0.3.0
    */
-  record End(long count) implements ExportLine {}
+  record End(long count, Optional<String> origin) implements ExportLine {}
 }

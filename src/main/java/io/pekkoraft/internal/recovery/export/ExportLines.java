@@ -51,6 +51,7 @@ final class ExportLines {
   private final Selection selection;
   private final long next;
   private final Consumer<ExportLine> out;
+  private final HistoryChecksum checksum = new HistoryChecksum();
   private long count;
   private int lastSlice = -1;
 
@@ -95,7 +96,8 @@ final class ExportLines {
           .get()
           .forEach(it -> it.refusedOffsets(offset -> add(new ExportLine.RefusedOffset(offset))));
     }
-    out.accept(new ExportLine.End(count));
+    out.accept(
+        new ExportLine.End(count, Optional.of(checksum.value()).filter(_ -> partial.isEmpty())));
   }
 
   /**
@@ -148,6 +150,7 @@ final class ExportLines {
 
   private void add(ExportLine line) {
     out.accept(line);
+    checksum.add(line);
     count++;
   }
 

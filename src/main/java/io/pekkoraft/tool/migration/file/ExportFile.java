@@ -71,9 +71,9 @@ final class ExportFile {
 
   /**
    * Parses the file, and passes each line to the consumer together with its line number. The final
-   * line of type {@code end} is validated, but is not passed to the consumer.
+   * line of type {@code end} is validated and returned, but is not passed to the consumer.
    */
-  static void read(Path file, ObjLongConsumer<ExportLine> consumer) {
+  static ExportLine.End read(Path file, ObjLongConsumer<ExportLine> consumer) {
     try (var in = JSON.createParser(file.toFile())) {
       for (var count = -1L; ; count++) {
         require(
@@ -94,7 +94,7 @@ final class ExportFile {
                   + count
                   + " lines follow the header. Lines were lost or added.");
           require(in.nextToken() == null, in, "Nothing may follow the line of type `end`.");
-          return;
+          return end;
         }
         atLine(number, () -> consumer.accept(line, number));
       }

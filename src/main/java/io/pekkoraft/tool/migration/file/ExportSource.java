@@ -4,11 +4,13 @@ import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.recovery.export.ExportLine;
+import io.pekkoraft.internal.recovery.export.HistoryChecksum;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RowSource;
 import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.SourceFindings;
 import io.pekkoraft.tool.migration.SourceRow;
 import java.nio.file.Path;
 import java.util.Map;
@@ -29,7 +31,7 @@ import java.util.function.Consumer;
  *
  * <p>A projection that has read the original events would continue from its stored offset, and
  * would never see the edits before that offset. If the import detects that events or durable states
- * were edited, it therefore omits the projections of the file.
+ * were edited or removed, it therefore omits the projections of the file.
  *
  * <p>The import writes the records of {@code MissingHistory} first, then the entities, and finally
  * the projections.
@@ -39,6 +41,11 @@ public final class ExportSource implements RowSource {
       "Events or states were edited, beginning with those of this id. You must reset each"
           + " projection that stores its offset outside the event store, such as a JdbcProjection."
           + " The import requires --accept-edits as confirmation.";
+  private static final String REMOVED =
+      "Entities, events or states were removed from this export, or their sequence numbers, offsets"
+          + " or timestamps were changed. You must reset each projection that stores its offset"
+          + " outside the event store, such as a JdbcProjection. The import requires --accept-edits"
+          + " as confirmation.";
   private static final String LEFT_OUT =
       "These projections are not imported, because of the edits. Each is rebuilt from the first"
           + " event, and repeats its side effects. The import requires --accept-edits as"
@@ -57,6 +64,7 @@ public final class ExportSource implements RowSource {
   private EntityLines entities;
 
   private long lastOffset;
+  private boolean isEdited;
 
   public ExportSource(Path file, boolean acceptsEdits) {
     this.file = file.toAbsolutePath().normalize();
@@ -85,18 +93,30 @@ public final class ExportSource implements RowSource {
 
   @Override
   public void read(ScanContext scan, Consumer<SourceRow> rows) {
-    ExportFile.read(file, (line, number) -> add(line, number, scan, rows));
+    var checksum = new HistoryChecksum();
+    var end =
+        ExportFile.read(
+            file,
+            (line, number) -> {
+              checksum.add(line);
+              add(line, number, scan, rows);
+            });
     entities.finish();
     lastOffset = offsets.finish();
     projections.values().forEach(ProjectionLines::finish);
+    isEdited = entities.firstEdited().isPresent() || !checksum.matches(end);
+    if (isEdited) {
+      reportEdits(scan.findings());
+    }
+  }
+
+  private void reportEdits(SourceFindings findings) {
     entities
         .firstEdited()
-        .ifPresent(id -> {
-          scan.findings().ambiguity(acceptsEdits, EDITED, id);
-          projections
-              .keySet()
-              .forEach(name -> scan.findings().ambiguity(acceptsEdits, LEFT_OUT, name));
-        });
+        .ifPresentOrElse(
+            id -> findings.ambiguity(acceptsEdits, EDITED, id),
+            () -> findings.ambiguity(acceptsEdits, REMOVED, file.toString()));
+    projections.keySet().forEach(name -> findings.ambiguity(acceptsEdits, LEFT_OUT, name));
   }
 
   private void add(ExportLine line, long number, ScanContext scan, Consumer<SourceRow> rows) {
@@ -167,10 +187,10 @@ public final class ExportSource implements RowSource {
     for (var old : target.projections()) {
       target.ask(new Clear(old.name(), old.header().buildNumber(), /* drops= */ true));
     }
-    if (entities.firstEdited().isEmpty()) {
-      projections.values().forEach(projection -> projection.write(target));
-    } else {
+    if (isEdited) {
       projections.keySet().forEach(name -> markAsRebuilt(target, name));
+    } else {
+      projections.values().forEach(projection -> projection.write(target));
     }
   }
 
@@ -193,7 +213,7 @@ public final class ExportSource implements RowSource {
           + lastOffset
           + ".";
     }
-    return entities.firstEdited().isEmpty()
+    return !isEdited
         ? "Projections continue from their stored offsets."
         : "No projection was imported, because the file was edited. Rebuild all projections: start"
             + " the application, and wait until `pekko-raft ctl projections` shows no lag. If"

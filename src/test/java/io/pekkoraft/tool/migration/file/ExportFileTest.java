@@ -61,6 +61,18 @@ class ExportFileTest {
               OF_B,
               "{'key':'k','sources':[{'kind':'EVENTS_BY_TAG','name':'t','maxSlice':1023}]}");
 
+  /** An export of the current version, whose origins have checksums. */
+  private static final String WITH_CHECKSUMS =
+      """
+      {'type':'header','format':1,'timestamp':1,'offset':'9'}
+      {'type':'entity','id':'a','highestSequenceNr':1,'origin':'AWEA'}
+      {'type':'event','id':'a','sequenceNr':1,'offset':'1','payload':{'serializerId':2,'base64':'MQ=='},\
+      'metadata':{'serializerId':2,'base64':'Mg=='},'origin':'AWEA4IjXmgc='}
+      {'type':'state','id':'a','revision':1,'offset':'2','payload':{'serializerId':2,'base64':'Mw=='},\
+      'origin':'AWEAlNK7jgc='}
+      {'type':'end','count':3,'origin':'00000001d3a45406'}
+      """;
+
   @AutoClose private DiskTables scratch;
   private Path file;
   private final List<String> report = new ArrayList<>();
@@ -169,16 +181,7 @@ class ExportFileTest {
   @Test
   @DisplayName("other bytes in an exported event or state are an edit, but another manifest is not")
   void editedBytes() throws IOException {
-    var file =
-        """
-        {'type':'header','format':1,'timestamp':1,'offset':'9'}
-        {'type':'entity','id':'a','highestSequenceNr':1,'origin':'AWEA'}
-        {'type':'event','id':'a','sequenceNr':1,'offset':'1','payload':{'serializerId':2,'base64':'MQ=='},\
-        'metadata':{'serializerId':2,'base64':'Mg=='},'origin':'AWEA4IjXmgc='}
-        {'type':'state','id':'a','revision':1,'offset':'2','payload':{'serializerId':2,'base64':'Mw=='},\
-        'origin':'AWEAlNK7jgc='}
-        {'type':'end','count':3}
-        """;
+    var file = WITH_CHECKSUMS;
     assertThat(read(file, false)).hasSize(2);
     assertThat(read(file.replace("'base64'", "'manifest':'Renamed','base64'"), false)).hasSize(2);
 
@@ -191,6 +194,35 @@ class ExportFileTest {
       assertThatThrownBy(() -> read(edited, false), edited).hasMessageContaining("were edited");
       assertThat(read(edited, true)).hasSize(2);
     }
+  }
+
+  @Test
+  @DisplayName("a removed line, and another offset, revision or timestamp, are edits")
+  void editedHistory() throws IOException {
+    var oneLess = WITH_CHECKSUMS.replace("'count':3", "'count':2");
+    var withoutEvent = oneLess.replaceFirst(".*'event'.*\n", "");
+
+    for (var edited :
+        List.of(
+            oneLess.replaceFirst(".*'state'.*\n", ""),
+            oneLess.replaceFirst(".*'state'.*\n.*", "{'type':'end','count':2}"),
+            withoutEvent.replace("'highestSequenceNr':1", "'highestSequenceNr':0"),
+            withoutEvent.replace("'highestSequenceNr':1", "'highestSequenceNr':1,'deletedTo':1"),
+            WITH_CHECKSUMS.replace("'offset':'1'", "'offset':'3'"),
+            WITH_CHECKSUMS.replace("'offset':'1'", "'offset':'1','timestamp':5"),
+            WITH_CHECKSUMS.replace("'revision':1", "'revision':2"))) {
+      assertThatThrownBy(() -> read(edited, false), edited).hasMessageContaining("were removed");
+      assertThat(read(edited, true)).isNotEmpty();
+    }
+  }
+
+  @Test
+  @DisplayName("an entity that is added without offsets is no edit")
+  void addedEntity() throws IOException {
+    var line = "{'type':'event','id':'c','sequenceNr':1,'payload':{'serializerId':31,'json':1}}\n";
+    var added = WITH_CHECKSUMS.replace("{'type':'end','count':3", line + "{'type':'end','count':4");
+
+    assertThat(read(added, false)).hasSize(3);
   }
 
   @Test

@@ -511,6 +511,23 @@ class ExportSourceTest {
   }
 
   @Test
+  @DisplayName("a view's rows are not imported if an entity was removed from the file")
+  void removedEntity() throws Exception {
+    bash(
+        "jq -cs 'map(select(.id != \"memo\")) | .[-1].count = length - 2 | .[]' all.jsonl >"
+            + " removed.jsonl");
+    assertThat(Shell.run(migrate("removed.jsonl", "removed", 1)).exits(1).err())
+        .contains("were removed from this export", "are not imported", "  texts");
+    Shell.run(migrate("removed.jsonl", "removed", 1, "--accept-edits")).exits(0);
+
+    try (var app = new App("removed", 1)) {
+      app.export("remaining.jsonl");
+      assertThat(Files.readString(directory.resolve("remaining.jsonl")))
+          .doesNotContain("\"memo\"", "\"type\":\"row\"");
+    }
+  }
+
+  @Test
   @DisplayName("an edited row leaves no index key behind, in the file or in the imported store")
   void anonymized() throws Exception {
     // The guide removes the origin. An operator may forget it, as in row 1 here.
