@@ -31,7 +31,13 @@ class StatusCommandsTest {
     // The status is larger than the output's buffers, so the write fails before the flush.
     var group =
         new ClusterStatus.Group(
-            "g".repeat(100_000), ClusterStatus.GroupState.UNAVAILABLE, false, 3, List.of(), false);
+            "g".repeat(100_000),
+            ClusterStatus.GroupState.UNAVAILABLE,
+            false,
+            3,
+            List.of(),
+            List.of(),
+            false);
     var cluster =
         new ClusterStatus(
             Instant.EPOCH,

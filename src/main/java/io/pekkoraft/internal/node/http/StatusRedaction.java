@@ -133,6 +133,7 @@ record StatusRedaction(boolean isActive) {
         it.placed(),
         it.wantedReplicas(),
         it.replicas().stream().map(this::replica).toList(),
+        it.outgoing().stream().map(this::replica).toList(),
         it.leaderProgressing());
   }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The status of a cluster as seen from one node. The admin HTTP interface sends it to the web
@@ -175,7 +176,9 @@ public record ClusterStatus(
    * @param placed whether the library chooses the nodes of the group's members, as it does for the
    *     groups of the event store
    * @param wantedReplicas the number of voters that the group should have
-   * @param replicas the group's current voters
+   * @param replicas the group's current voters. In a joint configuration, these are the new voters
+   * @param outgoing the old voters of a joint configuration. The list is empty if the group is not
+   *     changing its voters
    * @param leaderProgressing whether the group has a leader that reaches a quorum and reports no
    *     error
    */
@@ -185,10 +188,20 @@ public record ClusterStatus(
       boolean placed,
       int wantedReplicas,
       List<Replica> replicas,
+      List<Replica> outgoing,
       boolean leaderProgressing) {
 
     public Group {
       replicas = List.copyOf(replicas);
+      outgoing = List.copyOf(outgoing);
+    }
+
+    /**
+     * Returns the sets of voters of which a quorum must each contain a majority. A joint
+     * configuration has two such sets (§6), and any other configuration has one.
+     */
+    public List<List<Replica>> voterSets() {
+      return outgoing.isEmpty() ? List.of(replicas) : List.of(replicas, outgoing);
     }
 
     /**
@@ -198,8 +211,10 @@ public record ClusterStatus(
      */
     public boolean refusesWrites() {
       return state != GroupState.UNAVAILABLE
-          && 2 * healthyReplicas() <= replicas.size()
-          && replicas.stream().anyMatch(Replica::hasFullDisk);
+          && voterSets().stream()
+              .filter(voters -> 2 * countHealthy(voters) <= voters.size())
+              .flatMap(List::stream)
+              .anyMatch(Replica::hasFullDisk);
     }
 
     /**
@@ -212,8 +227,12 @@ public record ClusterStatus(
 
     /** Returns the number of the group's replicas that have no problem. */
     public int healthyReplicas() {
-      return (int) replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
+      return countHealthy(replicas);
     }
+  }
+
+  private static int countHealthy(List<Replica> replicas) {
+    return (int) replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
   }
 
   /**
@@ -305,30 +324,32 @@ public record ClusterStatus(
   public Optional<Integer> toleratedZoneFailures() {
     var zones = new HashMap<String, String>();
     nodes.forEach(node -> node.zone().ifPresent(zone -> zones.put(node.name(), zone)));
-    var replicas = groups.stream().flatMap(group -> group.replicas().stream());
+    var replicas = voterSets().flatMap(List::stream);
     return !zones.isEmpty() && replicas.map(Replica::node).allMatch(zones::containsKey)
         ? Optional.of(toleratedFailures(replica -> zones.get(replica.node())))
         : Optional.empty();
   }
 
   private int toleratedFailures(Function<Replica, String> failureDomain) {
-    return groups.stream()
-        .mapToInt(group -> toleratedFailures(group, failureDomain))
-        .min()
-        .orElse(0);
+    return voterSets().mapToInt(voters -> toleratedFailures(voters, failureDomain)).min().orElse(0);
+  }
+
+  private Stream<List<Replica>> voterSets() {
+    return groups.stream().flatMap(group -> group.voterSets().stream());
   }
 
   /**
-   * Returns how many failure domains (nodes or zones) may fail while the group's healthy replicas
-   * still form a quorum. The method assumes the worst case, in which the domains with the most
+   * Returns how many failure domains (nodes or zones) may fail while the healthy replicas are still
+   * a majority of the voters. The method assumes the worst case, in which the domains with the most
    * healthy replicas fail first.
    */
-  private static int toleratedFailures(Group group, Function<Replica, String> failureDomain) {
+  private static int toleratedFailures(
+      List<Replica> voters, Function<Replica, String> failureDomain) {
     var healthy =
-        group.replicas().stream()
+        voters.stream()
             .filter(replica -> replica.problem().isEmpty())
             .collect(Collectors.groupingBy(failureDomain, Collectors.counting()));
-    long spare = group.healthyReplicas() - (group.replicas().size() / 2 + 1);
+    long spare = countHealthy(voters) - (voters.size() / 2 + 1);
     var failures = 0;
     for (var count : healthy.values().stream().sorted(Comparator.reverseOrder()).toList()) {
       spare -= count;

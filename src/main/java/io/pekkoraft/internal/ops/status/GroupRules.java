@@ -97,15 +97,8 @@ final class GroupRules {
         leader
             .filter(it -> configuration.orElseThrow().isQuorum(answers.keySet()))
             .map(RaftStatus::id);
-    var replicas =
-        voters.stream()
-            .map(peer ->
-                new Replica(
-                    peer.value(),
-                    nodeOf.apply(peer),
-                    serving.equals(Optional.of(peer)),
-                    whyUnhealthy(peer)))
-            .toList();
+    var replicas = replicasOf(voters, serving);
+    var outgoing = configuration.map(it -> replicasOf(it.outgoing(), serving)).orElse(List.of());
     var wanted = Math.max(voters.size(), placedReplicas.orElse(0));
     var healthy = replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
     var replication = healthy < wanted ? GroupState.UNDER_REPLICATED : GroupState.HEALTHY;
@@ -115,7 +108,19 @@ final class GroupRules {
         placedReplicas.isPresent(),
         wanted,
         replicas,
+        outgoing,
         serving.map(peers::get).filter(Explanation::isProgressing).isPresent());
+  }
+
+  private List<Replica> replicasOf(Set<PeerId> voters, Optional<PeerId> serving) {
+    return voters.stream()
+        .map(peer ->
+            new Replica(
+                peer.value(),
+                nodeOf.apply(peer),
+                serving.equals(Optional.of(peer)),
+                whyUnhealthy(peer)))
+        .toList();
   }
 
   /** Returns the problems of all peers, each labeled with the node of the affected peer. */

@@ -74,10 +74,10 @@ public final class StopRules {
     var waiting =
         cluster.groups().stream()
             .filter(group -> group.placed() && group.state() != GroupState.HEALTHY)
-            .filter(group -> healthyNodes(group).noneMatch(cluster.self()::equals))
+            .filter(group -> healthyNodes(group.replicas()).noneMatch(cluster.self()::equals))
             .filter(group ->
                 group.replicas().isEmpty()
-                    || group.replicas().stream().anyMatch(replica -> needs(group, replica.node())))
+                    || votersOf(group).anyMatch(replica -> needs(group, replica.node())))
             .toList();
     if (!waiting.isEmpty()) {
       return Optional.of(
@@ -86,8 +86,8 @@ public final class StopRules {
     // Also wait while a replica is being moved away from this node. The status names the source of
     // a move by node name, so this includes a move from the data directory that this node had
     // before its restart. The check above is not enough for such a move: during a joint
-    // configuration, the status lists only the new voters, although a quorum of the old voters is
-    // still required.
+    // configuration, the group counts as healthy as soon as its new voters are, although a quorum
+    // of the old voters is still required.
     var self = Optional.of(cluster.self());
     return cluster.moves().stream()
         .filter(move -> move.from().equals(self))
@@ -104,22 +104,26 @@ public final class StopRules {
   }
 
   private static boolean needs(Group group, String node) {
-    var remaining = healthyNodes(group).filter(other -> !other.equals(node)).count();
-    return group.replicas().stream().anyMatch(replica -> replica.node().equals(node))
-        && 2 * remaining <= group.replicas().size();
+    return votersOf(group).anyMatch(replica -> replica.node().equals(node))
+        && group.voterSets().stream().anyMatch(voters -> !hasMajorityWithout(node, voters));
   }
 
-  private static Stream<String> healthyNodes(Group group) {
-    return group.replicas().stream()
-        .filter(replica -> replica.problem().isEmpty())
-        .map(Replica::node);
+  private static boolean hasMajorityWithout(String node, List<Replica> voters) {
+    return 2 * healthyNodes(voters).filter(other -> !other.equals(node)).count() > voters.size();
+  }
+
+  /** Returns the voters of a group, including the old voters of a joint configuration. */
+  private static Stream<Replica> votersOf(Group group) {
+    return group.voterSets().stream().flatMap(List::stream).distinct();
+  }
+
+  private static Stream<String> healthyNodes(List<Replica> voters) {
+    return voters.stream().filter(replica -> replica.problem().isEmpty()).map(Replica::node);
   }
 
   private static String describe(ClusterStatus cluster, List<Group> groups) {
     var problems =
-        groups.stream()
-            .flatMap(group -> group.replicas().stream())
-            .flatMap(replica -> replica.problem().stream());
+        groups.stream().flatMap(StopRules::votersOf).flatMap(replica -> replica.problem().stream());
     var causes =
         SameProblems.merge(problems).stream()
             .map(it -> " " + it.description())

@@ -37,7 +37,8 @@ class StatusRedactionTest {
     var node =
         new Node("n1", PlacementStatus.State.UP, false, none, 1, 1, none, disk, Optional.empty());
     var replicas = List.of(new Replica("p1", "n1", true, Optional.of(FAILING)));
-    var groups = List.of(new Group("g", GroupState.UNDER_REPLICATED, true, 1, replicas, false));
+    var groups =
+        List.of(new Group("g", GroupState.UNDER_REPLICATED, true, 1, replicas, List.of(), false));
     var backup = new BackupInfoValue("1", Instant.EPOCH, 1, SECRET, 1, List.of(), List.of());
     var drill = new RestoreDrillValue(Instant.EPOCH, Optional.of(SECRET));
     var archive =

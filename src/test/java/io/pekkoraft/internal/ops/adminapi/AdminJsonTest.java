@@ -83,7 +83,7 @@ class AdminJsonTest {
                              "damage": [], "outvoted": []}}],
          "groups": [{"name": "g", "state": "under-replicated", "placed": true,
                      "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,
-                     "leaderProgressing": true, "progressing": true,
+                     "leaderProgressing": true, "progressing": true, "outgoing": [],
                      "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],
          "moves": [{"group": "g", "from": "n1", "to": "n2", "progress": 0.5}],
          "readers": [{"node": "n1", "query": "all events", "readers": 2, "lagMillis": 5}],

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo.Membership;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
@@ -119,6 +121,29 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  @DisplayName("during a joint configuration, a quorum of the old voters must remain too")
+  void jointConfiguration() {
+    var joint = Configuration.of(PeerId.setOf("p1")).withOutgoing(PeerId.setOf("p1", "p2", "p3"));
+    var leader = LEADER.withConfiguration(VersionedConfiguration.initial(joint));
+    var full = follower("p3").withDiskFull(true).withCatchUpTarget(LogIndex.of(9));
+
+    assertThat(StopRules.whyNotStop(status(leader, follower("p2"), follower("p3")), "p2"))
+        .isEmpty();
+    assertThat(StopRules.whyNotStop(status(leader, follower("p2")), "p2").orElseThrow())
+        .contains("would have no quorum", "p3");
+    assertThat(group(leader, full).refusesWrites()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a joint configuration tolerates only the failures that its old voters tolerate")
+  void failuresOfJointConfiguration() {
+    var joint = voters("p1", "p2", "p3").configuration().withOutgoing(PeerId.setOf("p1", "p2"));
+    var leader = LEADER.withConfiguration(VersionedConfiguration.initial(joint));
+
+    assertThat(status(leader, follower("p2"), follower("p3")).toleratedFailures()).isZero();
+  }
+
+  @Test
   @DisplayName("a node that has just started calls no node down, so it lets none stop")
   void justStarted() {
     assertThat(StopRules.whyNotStop(status(follower("p1")), "p2")).isEmpty();
@@ -194,7 +219,8 @@ class ClusterDiagnosisTest {
           Optional.of(Problem.of(Kind.NO_ANSWER, "is down")).filter(it -> letter.matches("[A-Z]"));
       replicas.add(new ClusterStatus.Replica(name, name, false, down));
     }
-    var group = new Group("g", GroupState.HEALTHY, true, replicas.size(), replicas, true);
+    var group =
+        new Group("g", GroupState.HEALTHY, true, replicas.size(), replicas, List.of(), true);
     var status = TestClusters.status("n0", nodes, List.of(group), List.of());
 
     assertThat(status.toleratedFailures()).isEqualTo(nodeFailures);
@@ -236,7 +262,7 @@ class ClusterDiagnosisTest {
               .limit(peers)
               .map(it -> new ClusterStatus.Replica(it.peer(), "p1", it.leader(), it.problem()))
               .toList();
-      var local = new Group("local", spread.state(), false, peers, replicas, true);
+      var local = new Group("local", spread.state(), false, peers, replicas, List.of(), true);
 
       assertThat(summaryOf(local))
           .isEqualTo("All groups are available, but each is stored on only one node.");
@@ -289,7 +315,7 @@ class ClusterDiagnosisTest {
             .limit(1 + replicas)
             .map(name ->
                 new ClusterStatus.Group(
-                    name, ClusterStatus.GroupState.HEALTHY, true, 1, replica, true))
+                    name, ClusterStatus.GroupState.HEALTHY, true, 1, replica, List.of(), true))
             .toList();
 
     return ClusterDiagnosis.of(List.of(node), groups, List.of(), List.of(), false).stream()

@@ -34,7 +34,7 @@ class StopRulesTest {
   private static Group group(String voters) {
     var replicas = voters.chars().mapToObj(StopRulesTest::replica).toList();
     var state = voters.matches("[A-Z]+") ? GroupState.HEALTHY : GroupState.UNDER_REPLICATED;
-    return new Group(voters, state, true, replicas.size(), replicas, true);
+    return new Group(voters, state, true, replicas.size(), replicas, List.of(), true);
   }
 
   private static Replica replica(int letter) {
