@@ -75,10 +75,8 @@ record SpanComparison(
 
   private CompletableFuture<Span> readAtOneBatch(Map<PeerId, Pinned> pins) {
     if (handle.lastBatch() == 0) {
-      var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
       return CompletableFuture.completedFuture(
-          new Span(
-              isEmpty ? ComparisonResult.SOUND : ComparisonResult.UNKNOWN, 0, Optional.empty()));
+          new Span(verdictIfEmpty(pins.values(), replicas()), 0, Optional.empty()));
     }
     // Ignore replicas with a different group id, which identifies one history of the group. Such a
     // replica may still be waiting to receive the group's data, or may have data from before the
@@ -134,6 +132,18 @@ record SpanComparison(
     var answers = new ArrayList<>(ofOthers);
     answers.add(new Answer<>(own, handle.isCopy()));
     return ComparisonResult.of(own, answers, replicas());
+  }
+
+  /**
+   * Returns the result for a replica that has not stored any batch yet, and therefore has no digest
+   * to compare. The replica is confirmed only if the replicas that have answered are empty too, and
+   * form a majority together with it.
+   */
+  static ComparisonResult verdictIfEmpty(Collection<Pinned> others, int replicas) {
+    var areEmpty = others.stream().allMatch(pin -> pin.lastBatch() == 0);
+    return areEmpty && 2 * (others.size() + 1) > replicas
+        ? ComparisonResult.SOUND
+        : ComparisonResult.UNKNOWN;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.replica.PinnedHandle;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -76,6 +77,21 @@ class ComparisonTest {
     assertThat(SpanComparison.askedFirst(pins, 5, /* isOwnCopy= */ true))
         .map(PeerId::value)
         .containsExactly("new", "older", "oldest");
+  }
+
+  @Test
+  @DisplayName("an empty replica is confirmed only if a majority is known to be empty")
+  void emptyReplica() {
+    var empty = new ReplicaComparison.Pinned(1, 1, 0, false);
+    var filled = new ReplicaComparison.Pinned(1, 1, 1, false);
+
+    assertThat(SpanComparison.verdictIfEmpty(List.of(), 1)).isEqualTo(ComparisonResult.SOUND);
+    assertThat(SpanComparison.verdictIfEmpty(List.of(empty), 3)).isEqualTo(ComparisonResult.SOUND);
+    assertThat(SpanComparison.verdictIfEmpty(List.of(), 3)).isEqualTo(ComparisonResult.UNKNOWN);
+    assertThat(SpanComparison.verdictIfEmpty(List.of(empty), 4))
+        .isEqualTo(ComparisonResult.UNKNOWN);
+    assertThat(SpanComparison.verdictIfEmpty(List.of(empty, filled), 3))
+        .isEqualTo(ComparisonResult.UNKNOWN);
   }
 
   @Test
