@@ -77,6 +77,8 @@ final class Jvm {
       Host.run(
           ChildJvm.JAVA,
           "-Xshare:dump",
+          // A JVM reports an error if the archive was dumped with another value of this option.
+          "--enable-native-access=ALL-UNNAMED",
           "-Xlog:disable",
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-BytecodeVerificationRemote",
