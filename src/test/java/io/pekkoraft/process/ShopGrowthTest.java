@@ -173,7 +173,7 @@ class ShopGrowthTest {
     return restart;
   }
 
-  /** Gives compactions up to a minute, since they would delay a start. */
+  /** Waits up to ten minutes for compactions to finish, because they would delay a start. */
   private void awaitQuiet() throws Exception {
     Effort effort;
     do {
@@ -181,7 +181,7 @@ class ShopGrowthTest {
       cluster.runFor(Duration.ofSeconds(3));
       effort = Effort.since(before);
     } while (effort.processorSeconds() > 0.7 * effort.seconds()
-        && Effort.since(atLastStep).seconds() < 60);
+        && Effort.since(atLastStep).seconds() < 600);
     endStep("background work");
   }
 
