@@ -123,6 +123,8 @@
             <configuration>
               <sourceDirs><sourceDir>src/main/kotlin</sourceDir></sourceDirs>
               <jvmTarget>25</jvmTarget>
+              <!-- The daemon would keep running after the build. -->
+              <useDaemon>false</useDaemon>
             </configuration>
             <executions>
               <execution><goals><goal>compile</goal></goals></execution>
