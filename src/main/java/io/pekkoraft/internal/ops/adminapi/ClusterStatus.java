@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.ops.adminapi;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
@@ -188,7 +190,7 @@ public record ClusterStatus(
       boolean placed,
       int wantedReplicas,
       List<Replica> replicas,
-      List<Replica> outgoing,
+      @JsonSetter(nulls = Nulls.AS_EMPTY) List<Replica> outgoing,
       boolean leaderProgressing) {
 
     public Group {
@@ -197,11 +199,16 @@ public record ClusterStatus(
     }
 
     /**
-     * Returns the sets of voters of which a quorum must each contain a majority. A joint
-     * configuration has two such sets (§6), and any other configuration has one.
+     * Returns the sets of voters. A quorum needs a majority of each set. A joint configuration has
+     * two such sets (§6), and any other configuration has one.
      */
     public List<List<Replica>> voterSets() {
       return outgoing.isEmpty() ? List.of(replicas) : List.of(replicas, outgoing);
+    }
+
+    /** Returns all voters, including the old voters of a joint configuration. */
+    public Stream<Replica> allVoters() {
+      return voterSets().stream().flatMap(List::stream).distinct();
     }
 
     /**
@@ -324,18 +331,18 @@ public record ClusterStatus(
   public Optional<Integer> toleratedZoneFailures() {
     var zones = new HashMap<String, String>();
     nodes.forEach(node -> node.zone().ifPresent(zone -> zones.put(node.name(), zone)));
-    var replicas = voterSets().flatMap(List::stream);
+    var replicas = groups.stream().flatMap(Group::allVoters);
     return !zones.isEmpty() && replicas.map(Replica::node).allMatch(zones::containsKey)
         ? Optional.of(toleratedFailures(replica -> zones.get(replica.node())))
         : Optional.empty();
   }
 
   private int toleratedFailures(Function<Replica, String> failureDomain) {
-    return voterSets().mapToInt(voters -> toleratedFailures(voters, failureDomain)).min().orElse(0);
-  }
-
-  private Stream<List<Replica>> voterSets() {
-    return groups.stream().flatMap(group -> group.voterSets().stream());
+    return groups.stream()
+        .flatMap(group -> group.voterSets().stream())
+        .mapToInt(voters -> toleratedFailures(voters, failureDomain))
+        .min()
+        .orElse(0);
   }
 
   /**

@@ -198,7 +198,7 @@ final class StatusCollector {
       groups.add(group);
       rules.problems().filter(it -> !isInTransit(it, group, moves)).forEach(ofPeers::add);
     }
-    groups.forEach(group -> group.replicas().forEach(replica -> locate(group.name(), replica)));
+    groups.forEach(group -> group.allVoters().forEach(replica -> locate(group.name(), replica)));
     var nodes =
         locations.entrySet().stream()
             .map(it -> node(it.getKey(), it.getValue(), groups, moves))
@@ -238,7 +238,7 @@ final class StatusCollector {
       Problem problem, Group group, List<PlacementStatus.Move> moves) {
     var peer = problem.peer().orElseThrow().value();
     return moves.stream().anyMatch(move -> move.group().equals(group.name()))
-        && group.replicas().stream().noneMatch(voter -> voter.peer().equals(peer));
+        && group.allVoters().noneMatch(voter -> voter.peer().equals(peer));
   }
 
   private List<ReaderLag> readers(String ownName) {
@@ -344,7 +344,8 @@ final class StatusCollector {
 
   private Node node(
       String name, Location location, List<Group> groups, List<PlacementStatus.Move> moves) {
-    var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
+    var hasReplicas =
+        groups.stream().flatMap(Group::allVoters).anyMatch(voter -> voter.node().equals(name));
     // Exclude the placement group (the Raft group that stores the placement) from the replica
     // count, as PlacementStatus does.
     var counted =

@@ -77,7 +77,7 @@ public final class StopRules {
             .filter(group -> healthyNodes(group.replicas()).noneMatch(cluster.self()::equals))
             .filter(group ->
                 group.replicas().isEmpty()
-                    || votersOf(group).anyMatch(replica -> needs(group, replica.node())))
+                    || group.allVoters().anyMatch(replica -> needs(group, replica.node())))
             .toList();
     if (!waiting.isEmpty()) {
       return Optional.of(
@@ -104,17 +104,12 @@ public final class StopRules {
   }
 
   private static boolean needs(Group group, String node) {
-    return votersOf(group).anyMatch(replica -> replica.node().equals(node))
+    return group.allVoters().anyMatch(replica -> replica.node().equals(node))
         && group.voterSets().stream().anyMatch(voters -> !hasMajorityWithout(node, voters));
   }
 
   private static boolean hasMajorityWithout(String node, List<Replica> voters) {
     return 2 * healthyNodes(voters).filter(other -> !other.equals(node)).count() > voters.size();
-  }
-
-  /** Returns the voters of a group, including the old voters of a joint configuration. */
-  private static Stream<Replica> votersOf(Group group) {
-    return group.voterSets().stream().flatMap(List::stream).distinct();
   }
 
   private static Stream<String> healthyNodes(List<Replica> voters) {
@@ -123,7 +118,7 @@ public final class StopRules {
 
   private static String describe(ClusterStatus cluster, List<Group> groups) {
     var problems =
-        groups.stream().flatMap(StopRules::votersOf).flatMap(replica -> replica.problem().stream());
+        groups.stream().flatMap(Group::allVoters).flatMap(replica -> replica.problem().stream());
     var causes =
         SameProblems.merge(problems).stream()
             .map(it -> " " + it.description())

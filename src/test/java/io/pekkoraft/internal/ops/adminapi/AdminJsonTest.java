@@ -93,6 +93,9 @@ class AdminJsonTest {
     var status = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), ClusterStatus.class);
     var plain = new ObjectMapper();
     assertThat(plain.readTree(AdminJson.write(status))).isEqualTo(plain.readTree(json));
+
+    var ofOlderNode = json.replace("\"outgoing\": [],", "").getBytes(StandardCharsets.UTF_8);
+    assertThat(AdminJson.read(ofOlderNode, ClusterStatus.class)).isEqualTo(status);
   }
 
   @Test
