@@ -13,8 +13,7 @@ import java.util.Collections;
 enum ComparisonResult {
   /**
    * This replica's data is confirmed: either a majority of the replicas votes for it, or all
-   * replicas have the same data. An empty replica is confirmed if a majority is empty, and no
-   * replica reports that it has data.
+   * replicas have the same data.
    */
   SOUND,
   /**

@@ -76,7 +76,8 @@ record SpanComparison(
   private CompletableFuture<Span> readAtOneBatch(Map<PeerId, Pinned> pins) {
     if (handle.lastBatch() == 0) {
       return CompletableFuture.completedFuture(
-          new Span(verdictIfEmpty(pins.values(), replicas()), 0, Optional.empty()));
+          new Span(
+              verdictIfEmpty(handle.isCopy(), pins.values(), replicas()), 0, Optional.empty()));
     }
     // Ignore replicas with a different group id, which identifies one history of the group. Such a
     // replica may still be waiting to receive the group's data, or may have data from before the
@@ -136,14 +137,17 @@ record SpanComparison(
 
   /**
    * Returns the result for a replica that has not stored any batch yet, and therefore has no digest
-   * to compare. The replica is confirmed only if the replicas that have answered are empty too, and
-   * form a majority together with it.
+   * to compare. If another replica has data, this replica may only be lagging, so the result is
+   * unknown. Otherwise, the empty replicas vote as replicas with equal digests do.
    */
-  static ComparisonResult verdictIfEmpty(Collection<Pinned> others, int replicas) {
-    var areEmpty = others.stream().allMatch(pin -> pin.lastBatch() == 0);
-    return areEmpty && 2 * (others.size() + 1) > replicas
-        ? ComparisonResult.SOUND
-        : ComparisonResult.UNKNOWN;
+  static ComparisonResult verdictIfEmpty(
+      boolean isOwnCopy, Collection<Pinned> others, int replicas) {
+    if (others.stream().anyMatch(pin -> pin.lastBatch() != 0)) {
+      return ComparisonResult.UNKNOWN;
+    }
+    var answers = new ArrayList<>(List.of(new Answer<>(0L, isOwnCopy)));
+    others.forEach(pin -> answers.add(new Answer<>(0L, pin.isCopy())));
+    return ComparisonResult.of(0L, answers, replicas);
   }
 
   /**

@@ -85,12 +85,17 @@ class ComparisonTest {
     var empty = new ReplicaComparison.Pinned(1, 1, 0, false);
     var filled = new ReplicaComparison.Pinned(1, 1, 1, false);
 
-    assertThat(SpanComparison.verdictIfEmpty(List.of(), 1)).isEqualTo(ComparisonResult.SOUND);
-    assertThat(SpanComparison.verdictIfEmpty(List.of(empty), 3)).isEqualTo(ComparisonResult.SOUND);
-    assertThat(SpanComparison.verdictIfEmpty(List.of(), 3)).isEqualTo(ComparisonResult.UNKNOWN);
-    assertThat(SpanComparison.verdictIfEmpty(List.of(empty), 4))
+    assertThat(SpanComparison.verdictIfEmpty(true, List.of(empty), 3))
         .isEqualTo(ComparisonResult.UNKNOWN);
-    assertThat(SpanComparison.verdictIfEmpty(List.of(empty, filled), 3))
+    assertThat(SpanComparison.verdictIfEmpty(false, List.of(), 1))
+        .isEqualTo(ComparisonResult.SOUND);
+    assertThat(SpanComparison.verdictIfEmpty(false, List.of(empty), 3))
+        .isEqualTo(ComparisonResult.SOUND);
+    assertThat(SpanComparison.verdictIfEmpty(false, List.of(), 3))
+        .isEqualTo(ComparisonResult.UNKNOWN);
+    assertThat(SpanComparison.verdictIfEmpty(false, List.of(empty), 4))
+        .isEqualTo(ComparisonResult.UNKNOWN);
+    assertThat(SpanComparison.verdictIfEmpty(false, List.of(empty, filled), 3))
         .isEqualTo(ComparisonResult.UNKNOWN);
   }
 
