@@ -29,8 +29,8 @@ final class FromExportCommand extends ImportCommand {
   @Option(
       names = "--accept-edits",
       description =
-          "Imports a file whose ids, tags or payloads were edited. Projections are then not"
-              + " imported, so all of them must be rebuilt.")
+          "Imports a file in which entities, events or states were edited or removed. Projections"
+              + " are then not imported, so all of them must be rebuilt.")
   private boolean acceptsEdits;
 
   @Override

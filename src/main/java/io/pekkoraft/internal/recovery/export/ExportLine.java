@@ -358,7 +358,7 @@ public sealed interface ExportLine {
    *
    * @param count the number of lines between the header and this line
    * @param origin the {@link HistoryChecksum} at the time of the export. It is empty in a partial
-   *     export, and in an export of version 0.3.0
+   *     export, and in an export of version 0.3.0 or earlier
    */
   record End(long count, Optional<String> origin) implements ExportLine {}
 }

@@ -25,8 +25,8 @@ public final class HistoryChecksum {
   /** Adds a line to the checksum, if the line is an exported entity, event or durable state. */
   public void add(ExportLine line) {
     switch (line) {
-      case ExportLine.Entity it ->
-          add(it.origin(), it.offset(), it.highestSequenceNr(), it.deletedTo(), it.erasedAt());
+      // The highest sequence number is left out, because an operator may append events.
+      case ExportLine.Entity it -> add(it.origin(), it.offset(), it.deletedTo(), it.erasedAt());
       case ExportLine.Event it ->
           add(it.origin(), it.offset(), it.sequenceNr(), millis(it.timestamp()));
       case ExportLine.State it ->
@@ -58,7 +58,7 @@ public final class HistoryChecksum {
   /**
    * Returns true if the lines that have been added match the checksum in the last line of the file.
    * That line may lack a checksum only if the origins of all lines lack one too, as they do in an
-   * export of version 0.3.0. Otherwise, the operator has replaced the last line.
+   * export of version 0.3.0 or earlier. Otherwise, the operator has replaced the last line.
    */
   public boolean matches(ExportLine.End end) {
     return end.origin().map(value()::equals).orElse(!isExpected);

@@ -37,15 +37,20 @@ import java.util.function.Consumer;
  * the projections.
  */
 public final class ExportSource implements RowSource {
+  private static final String CONSEQUENCES =
+      " You must reset each projection that stores its offset outside the event store, such as a"
+          + " JdbcProjection. The import requires --accept-edits as confirmation.";
   private static final String EDITED =
-      "Events or states were edited, beginning with those of this id. You must reset each"
-          + " projection that stores its offset outside the event store, such as a JdbcProjection."
-          + " The import requires --accept-edits as confirmation.";
+      "Events or states were edited, beginning with those of this id." + CONSEQUENCES;
   private static final String REMOVED =
       "Entities, events or states were removed from this export, or their sequence numbers, offsets"
-          + " or timestamps were changed. You must reset each projection that stores its offset"
-          + " outside the event store, such as a JdbcProjection. The import requires --accept-edits"
-          + " as confirmation.";
+          + " or timestamps were changed."
+          + CONSEQUENCES;
+  private static final String UNCHECKED =
+      "The last line of this export has lost its field `origin`, so the import can't tell whether"
+          + " entities were removed. Copy that field from the original export. Otherwise, the file"
+          + " counts as edited."
+          + CONSEQUENCES;
   private static final String LEFT_OUT =
       "These projections are not imported, because of the edits. Each is rebuilt from the first"
           + " event, and repeats its side effects. The import requires --accept-edits as"
@@ -106,16 +111,17 @@ public final class ExportSource implements RowSource {
     projections.values().forEach(ProjectionLines::finish);
     isEdited = entities.firstEdited().isPresent() || !checksum.matches(end);
     if (isEdited) {
-      reportEdits(scan.findings());
+      reportEdits(end, scan.findings());
     }
   }
 
-  private void reportEdits(SourceFindings findings) {
+  private void reportEdits(ExportLine.End end, SourceFindings findings) {
+    var ofWholeFile = end.origin().isPresent() ? REMOVED : UNCHECKED;
     entities
         .firstEdited()
         .ifPresentOrElse(
             id -> findings.ambiguity(acceptsEdits, EDITED, id),
-            () -> findings.ambiguity(acceptsEdits, REMOVED, file.toString()));
+            () -> findings.ambiguity(acceptsEdits, ofWholeFile, file.toString()));
     projections.keySet().forEach(name -> findings.ambiguity(acceptsEdits, LEFT_OUT, name));
   }
 

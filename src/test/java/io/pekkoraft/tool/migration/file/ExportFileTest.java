@@ -70,7 +70,7 @@ class ExportFileTest {
       'metadata':{'serializerId':2,'base64':'Mg=='},'origin':'AWEA4IjXmgc='}
       {'type':'state','id':'a','revision':1,'offset':'2','payload':{'serializerId':2,'base64':'Mw=='},\
       'origin':'AWEAlNK7jgc='}
-      {'type':'end','count':3,'origin':'00000001d3a45406'}
+      {'type':'end','count':3,'origin':'00000001832a55ff'}
       """;
 
   @AutoClose private DiskTables scratch;
@@ -205,7 +205,6 @@ class ExportFileTest {
     for (var edited :
         List.of(
             oneLess.replaceFirst(".*'state'.*\n", ""),
-            oneLess.replaceFirst(".*'state'.*\n.*", "{'type':'end','count':2}"),
             withoutEvent.replace("'highestSequenceNr':1", "'highestSequenceNr':0"),
             withoutEvent.replace("'highestSequenceNr':1", "'highestSequenceNr':1,'deletedTo':1"),
             WITH_CHECKSUMS.replace("'offset':'1'", "'offset':'3'"),
@@ -217,12 +216,21 @@ class ExportFileTest {
   }
 
   @Test
-  @DisplayName("an entity that is added without offsets is no edit")
-  void addedEntity() throws IOException {
-    var line = "{'type':'event','id':'c','sequenceNr':1,'payload':{'serializerId':31,'json':1}}\n";
+  @DisplayName("an event that is appended without an offset is no edit")
+  void appendedEvent() throws IOException {
+    var line = "{'type':'event','id':'a','sequenceNr':2,'payload':{'serializerId':31,'json':1}}\n";
     var added = WITH_CHECKSUMS.replace("{'type':'end','count':3", line + "{'type':'end','count':4");
 
-    assertThat(read(added, false)).hasSize(3);
+    assertThat(read(added.replace("'highestSequenceNr':1", "'highestSequenceNr':2"), false))
+        .hasSize(3);
+  }
+
+  @Test
+  @DisplayName("an export whose last line has lost its checksum counts as edited")
+  void replacedLastLine() {
+    var replaced = WITH_CHECKSUMS.replaceFirst(".*'end'.*", "{'type':'end','count':3}");
+
+    assertThatThrownBy(() -> read(replaced, false)).hasMessageContaining("lost its field `origin`");
   }
 
   @Test
