@@ -145,16 +145,33 @@ public final class RecoveryOperations {
     return examine(lostNodes)
         .thenCompose(recovery -> {
           var plan = planOf(recovery, group -> Optional.empty());
+          var includesPlacementGroup =
+              plan.groups().stream().anyMatch(group -> group.name().equals(PlacementTable.GROUP));
+          // Report a missing data directory before an outdated plan, because a new plan would not
+          // help on this node.
+          if (includesPlacementGroup && !hasDataDir) {
+            throw noDataDir(recovery);
+          }
           if (!plan.id().equals(planId)) {
             throw QuorumRecovery.outdatedPlan();
           }
           if (plan.groups().isEmpty()) {
             return CompletableFuture.completedStage(Done.done());
           }
-          return plan.groups().stream().anyMatch(group -> group.name().equals(PlacementTable.GROUP))
+          return includesPlacementGroup
               ? replaceTable(recovery)
               : placementGroup.change(recovery::applyTo).thenCompose(applyLocally);
         });
+  }
+
+  private static IllegalStateException noDataDir(QuorumRecovery recovery) {
+    var remaining = new TreeSet<>(recovery.table().dataDirs().keySet());
+    remaining.removeAll(recovery.lost());
+    return new IllegalStateException(
+        "This node has no data directory, so it can't save the recovered placement. Nothing was"
+            + " changed. Run `pekko-raft recover` with the address of one of the nodes "
+            + names(recovery.table(), remaining)
+            + ".");
   }
 
   /**
@@ -164,15 +181,6 @@ public final class RecoveryOperations {
    * saves nor passes on a table.
    */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    if (!hasDataDir) {
-      var remaining = new TreeSet<>(recovery.table().dataDirs().keySet());
-      remaining.removeAll(recovery.lost());
-      throw new IllegalStateException(
-          "This node has no data directory, so it can't save the recovered placement. Nothing was"
-              + " changed. Run `pekko-raft recover` with the address of one of the nodes "
-              + names(recovery.table(), remaining)
-              + ".");
-    }
     // Reject the plan if a reachable data directory has a newer table. The recovered table would
     // supersede that table (see SKIPPED_VERSIONS) without containing its changes. For example, the
     // newer table may list a new group that ClusterRaft runs. The recovered table would lack that

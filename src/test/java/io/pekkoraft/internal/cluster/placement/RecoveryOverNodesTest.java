@@ -62,6 +62,20 @@ class RecoveryOverNodesTest {
             result -> result instanceof RecoveryPlan plan && condition.test(plan));
   }
 
+  /**
+   * Plans and executes a recovery. Returns false if the plan has become outdated in between, which
+   * happens if a surviving leader appends an entry before it notices that its quorum is lost.
+   */
+  private static boolean recoverUnlessOutdated(PlacementAdmin admin, Set<String> lost)
+      throws Exception {
+    var plan = awaitPlan(admin, lost, any -> true);
+    var failure = await(admin.recover(lost, plan.id()).handle((done, cause) -> cause));
+    if (failure != null) {
+      assertThat(failure).hasMessageContaining("plan is outdated");
+    }
+    return failure == null;
+  }
+
   /** Waits until all replicas have the whole log, and returns the id of each event group. */
   private static Map<String, GroupId> awaitEqualLogs(ClusterNodes nodes, String node)
       throws Exception {
@@ -111,7 +125,7 @@ class RecoveryOverNodesTest {
           .hasMessageContaining("[n2] do not answer");
       assertThatThrownBy(() -> await(admin.recover(lost, "another")))
           .hasMessageContaining("outdated");
-      await(admin.recover(lost, awaitPlan(admin, lost, any -> true).id()));
+      awaitUntil(() -> recoverUnlessOutdated(admin, lost));
 
       nodes.depositInEachAccount("n4", 2);
       awaitDataDirs(admin, 3);
@@ -152,8 +166,11 @@ class RecoveryOverNodesTest {
       var plan = awaitPlan(web, lost, any -> true);
 
       assertThat(plan.groups()).map(RecoveryPlan.Group::name).contains(PlacementTable.GROUP);
-      assertThatThrownBy(() -> await(web.recover(lost, plan.id())))
-          .hasMessageContainingAll("has no data directory", "Nothing was changed", "[n3]");
+      // A new plan would not help, so the error is the same if the plan is outdated.
+      for (var planId : List.of(plan.id(), "outdated")) {
+        assertThatThrownBy(() -> await(web.recover(lost, planId)))
+            .hasMessageContainingAll("has no data directory", "Nothing was changed", "[n3]");
+      }
     }
   }
 
