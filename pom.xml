@@ -35,7 +35,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The time of all entries in the jars, so that two builds of a commit give the same bytes. -->
-    <project.build.outputTimestamp>2027-01-08T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
     <!-- The main class for `mvn exec:java`; override it with -Dexec.mainClass=... -->
     <exec.mainClass>io.pekkoraft.tool.cli.Main</exec.mainClass>
     <scala.binary.version>2.13</scala.binary.version>
