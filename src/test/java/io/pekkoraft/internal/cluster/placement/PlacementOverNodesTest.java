@@ -143,6 +143,9 @@ class PlacementOverNodesTest {
     startOne();
     nodes.kill("n1");
     nodes.configure(downing);
+    // If its join were slow, n1 would otherwise form a Pekko Cluster of its own.
+    nodes.configure("pekko.discovery.method = config");
+    nodes.configure("pekko.management.cluster.bootstrap.new-cluster-enabled = off");
     nodes.start("n2");
     nodes.initAll();
 

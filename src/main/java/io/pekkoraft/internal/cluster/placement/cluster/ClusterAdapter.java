@@ -69,6 +69,12 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   }
 
   @Override
+  public boolean hasCompleteView() {
+    // Pekko publishes the leader after all members.
+    return cluster().state().leader().isDefined();
+  }
+
+  @Override
   public List<Address> seedNodes() {
     return CollectionConverters.asJava(cluster().settings().SeedNodes());
   }

@@ -70,6 +70,15 @@ public interface PekkoCluster {
    */
   List<ClusterMember> members();
 
+  /**
+   * Returns true if later calls of {@link #members} list all members that this node knows of. When
+   * a node joins, Pekko adds the members to the node's view one at a time. For a moment, the view
+   * may therefore contain only this node, as if it had formed a cluster of its own.
+   */
+  default boolean hasCompleteView() {
+    return true;
+  }
+
   /** Returns the addresses in the setting {@code pekko.cluster.seed-nodes}. */
   List<Address> seedNodes();
 

@@ -409,13 +409,16 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    * this method repeatedly.
    */
   private Behavior<Message> reconcile() {
+    var hasCompleteView = setup.cluster().hasCompleteView();
     var members = setup.cluster().members();
     var memberAddresses = members.stream().map(ClusterMember::address).collect(Collectors.toSet());
     var configured = new HashSet<>(memberAddresses);
     configured.addAll(setup.cluster().seedNodes());
     updateNodes(members);
     if (!isRefused()) {
-      checkDataDir(members, configured);
+      // With an incomplete view, a node could mistake itself for the only member. It would then
+      // verify a table that belongs to another cluster, or create a second first table.
+      checkDataDir(hasCompleteView ? members : List.of(), configured);
       updateNodes(members);
     }
     gossip.update(nodes.self(), table);
