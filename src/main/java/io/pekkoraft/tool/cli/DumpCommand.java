@@ -180,6 +180,7 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
         case CONFIGURATION -> ConfigurationFormat.decode(entry.payload()).toString();
         case COMMAND -> commandAsText(entry.payload());
         case TIMER -> PrintableText.line(TimerEntry.of(entry).toString());
+        case FORMAT -> "format version " + entry.version();
         case VERSION -> "version " + entry.version();
         case SESSION_COMMAND ->
             commandAsText(((SessionEntry.Command) SessionEntry.of(entry)).command());

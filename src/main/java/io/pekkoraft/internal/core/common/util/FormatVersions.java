@@ -9,6 +9,12 @@ import java.util.Optional;
  * this number so that it rejects data that it would misread.
  */
 public record FormatVersions(int oldest, int newest) {
+  /** The format version of release 0.4.0. A group has it until its log raises the version. */
+  public static final int OF_0_4_0 = 9;
+
+  /** The format version of release 0.5.0, which gave each group a format version of its own. */
+  public static final int OF_0_5_0 = 10;
+
   /**
    * The format versions that this release can write, and in which it can communicate with other
    * nodes. This release also reads the data of all earlier published versions. Before it modifies

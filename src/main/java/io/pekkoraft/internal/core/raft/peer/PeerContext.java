@@ -16,6 +16,7 @@ import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -177,6 +178,11 @@ public final class PeerContext {
    */
   public boolean isMoving(PeerId other) {
     return setup.environment().network().isMoving(other);
+  }
+
+  /** See {@link io.pekkoraft.internal.core.raft.protocol.PeerNetwork#supportedFormat}. */
+  public OptionalInt supportedFormat(PeerId member) {
+    return setup.environment().network().supportedFormat(member);
   }
 
   public void publish(RaftEvent event) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
@@ -29,7 +30,8 @@ import java.util.function.BiFunction;
  *
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
- *            elapsed:8 wall-clock:8 session-time:8 count:4 timer*
+ *            elapsed:8 wall-clock:8 session-time:8 count:4 timer* extension?
+ *   extension := format-version:4
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
@@ -37,6 +39,9 @@ import java.util.function.BiFunction;
  * effect at the position of the snapshot. Commands that a leader of that release accepted must be
  * applied by these rules. Snapshots written by release 0.3.0 do not contain this field, and are
  * read as if it were true.
+ *
+ * <p>The {@code extension} is present from format version 10 on. Until then, the layout is that of
+ * release 0.4.0, so that a rollback can read the snapshot.
  *
  * <p>The highest bit of {@code started-at} is set if the timer's deadline is an instant on the wall
  * clock. Release 0.3.0 had no such timers, and never set that bit.
@@ -62,21 +67,24 @@ final class RuntimeStateFormat {
       out.writeLong(timer.deadlineMillis());
       SnapshotContent.writeSized(timer.command(), out);
     }
+    if (state.formatVersion() >= FormatVersions.OF_0_5_0) {
+      out.writeInt(state.formatVersion());
+    }
   }
 
-  static RuntimeState read(DataInputStream in, boolean isOf030) throws IOException {
-    return read(in, isOf030, TimerTable::with);
+  static RuntimeState read(DataInputStream in, byte layout) throws IOException {
+    return read(in, layout, TimerTable::with);
   }
 
   /** Reads past the runtime state without building its timer table. */
-  static void skip(DataInputStream in, boolean isOf030) throws IOException {
-    read(in, isOf030, (timers, timer) -> timers);
+  static void skip(DataInputStream in, byte layout) throws IOException {
+    read(in, layout, (timers, timer) -> timers);
   }
 
   private static RuntimeState read(
-      DataInputStream in, boolean isOf030, BiFunction<TimerTable, Timer, TimerTable> add)
+      DataInputStream in, byte layout, BiFunction<TimerTable, Timer, TimerTable> add)
       throws IOException {
-    var hasLegacyRules = isOf030 || in.readBoolean();
+    var hasLegacyRules = layout == SnapshotContent.VERSION_OF_0_3_0 || in.readBoolean();
     var version = in.readInt();
     var restoredAt = LogIndex.of(in.readLong());
     var lastPublished = LogIndex.of(in.readLong());
@@ -86,8 +94,23 @@ final class RuntimeStateFormat {
     for (var left = in.readInt(); left > 0; left--) {
       timers = add.apply(timers, readTimer(in));
     }
+    var formatVersion = FormatVersions.OF_0_4_0;
+    if (layout > SnapshotContent.VERSION_OF_0_4_0) {
+      formatVersion = in.readInt();
+      var refusal = FormatVersions.SUPPORTED.refusal("The snapshot", formatVersion);
+      if (refusal.isPresent()) {
+        throw new IOException(refusal.get());
+      }
+    }
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, restoredAt, lastPublished, hasLegacyRules);
+        stamp,
+        sessionMillis,
+        timers,
+        version,
+        restoredAt,
+        lastPublished,
+        hasLegacyRules,
+        formatVersion);
   }
 
   private static Timer readTimer(DataInputStream in) throws IOException {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.persistence;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
@@ -33,10 +34,13 @@ import java.util.Optional;
  * </pre>
  */
 public final class SnapshotContent {
-  private static final byte VERSION = 3;
+  private static final byte VERSION = 4;
+
+  /** The layout that is written while the group has the format version of release 0.4.0. */
+  static final byte VERSION_OF_0_4_0 = 3;
 
   /** The format version that release 0.3.0 wrote. */
-  private static final byte VERSION_OF_0_3_0 = 2;
+  static final byte VERSION_OF_0_3_0 = 2;
 
   private SnapshotContent() {}
 
@@ -60,9 +64,9 @@ public final class SnapshotContent {
   public static void copyAsRestored(InputStream in, Optional<LogIndex> restoredAt, OutputStream out)
       throws IOException {
     var data = new DataInputStream(in);
-    var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
+    var layout = readVersion(data);
     readSessions(data);
-    var runtime = RuntimeStateFormat.read(data, isOf030);
+    var runtime = RuntimeStateFormat.read(data, layout);
     var restored = restoredAt.map(runtime::withRestoredAt).orElse(runtime);
     writeHeader(new SessionTable().encode(), restored, out);
     in.transferTo(out);
@@ -72,7 +76,7 @@ public final class SnapshotContent {
   private static void writeHeader(Bytes sessions, RuntimeState runtime, OutputStream out)
       throws IOException {
     var data = new DataOutputStream(new BufferedOutputStream(out));
-    data.writeByte(VERSION);
+    data.writeByte(runtime.formatVersion() < FormatVersions.OF_0_5_0 ? VERSION_OF_0_4_0 : VERSION);
     writeSized(sessions, data);
     RuntimeStateFormat.write(runtime, data);
     data.flush();
@@ -88,9 +92,9 @@ public final class SnapshotContent {
   public static State read(SnapshotFormat<Object> format, int supportedVersion, InputStream in)
       throws IOException {
     var data = new DataInputStream(in);
-    var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
+    var layout = readVersion(data);
     var sessions = readSessions(data);
-    var runtime = RuntimeStateFormat.read(data, isOf030);
+    var runtime = RuntimeStateFormat.read(data, layout);
     if (runtime.version() > supportedVersion) {
       throw new IOException(MachineVersion.outdatedReason(runtime.version(), supportedVersion));
     }
@@ -112,20 +116,20 @@ public final class SnapshotContent {
   /** Reads and checks the content up to the start of the state machine's state. */
   public static void skipHeader(InputStream in) throws IOException {
     var data = new DataInputStream(in);
-    var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
+    var layout = readVersion(data);
     SessionTable.decode(readSessions(data));
-    RuntimeStateFormat.skip(data, isOf030);
+    RuntimeStateFormat.skip(data, layout);
   }
 
   private static byte readVersion(DataInputStream in) throws IOException {
     var version = in.readByte();
-    if (version != VERSION && version != VERSION_OF_0_3_0) {
+    if (version < VERSION_OF_0_3_0 || version > VERSION) {
       throw new IOException(
           "The content of the snapshot has the format version "
               + version
               + ", but this peer supports only "
               + VERSION_OF_0_3_0
-              + " and "
+              + " to "
               + VERSION
               + ". If a newer version of Pekko Raft wrote it, run this peer with that version.");
     }

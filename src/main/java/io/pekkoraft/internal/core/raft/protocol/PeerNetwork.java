@@ -2,8 +2,10 @@ package io.pekkoraft.internal.core.raft.protocol;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.BiPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -71,6 +73,14 @@ public interface PeerNetwork {
   }
 
   /**
+   * Returns the newest format version that the node of {@code peer} supports, or empty if that is
+   * unknown, for example because the node has no connection to this node.
+   */
+  default OptionalInt supportedFormat(PeerId peer) {
+    return OptionalInt.of(FormatVersions.SUPPORTED.newest());
+  }
+
+  /**
    * Returns a view of this network that may drop messages: {@code filter} is called with each
    * message and returns whether to send it.
    */
@@ -119,6 +129,11 @@ public interface PeerNetwork {
       @Override
       public boolean isMoving(PeerId peer) {
         return network.isMoving(peer);
+      }
+
+      @Override
+      public OptionalInt supportedFormat(PeerId peer) {
+        return network.supportedFormat(peer);
       }
     };
   }

@@ -14,6 +14,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LegacyRules;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
@@ -366,6 +367,7 @@ public final class Applier<State> {
         runtime = runtime.withLegacyRules(entry.kind() == LogEntry.Kind.LEGACY_NO_OP);
         yield Outcome.NOTHING;
       }
+      case FORMAT -> raiseFormat(entry.version());
       case VERSION -> raiseVersion(entry.version());
       case TIMER -> fire(index, entry, skipped);
       case COMMAND ->
@@ -377,6 +379,18 @@ public final class Applier<State> {
               command ->
                   skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), command));
     };
+  }
+
+  private Outcome raiseFormat(int version) {
+    var refusal = FormatVersions.SUPPORTED.refusal("The group", version);
+    if (refusal.isPresent()) {
+      throw new CannotApplyException(refusal.get(), null);
+    }
+    runtime =
+        runtime
+            .withLegacyRules(false)
+            .withFormatVersion(Math.max(runtime.formatVersion(), version));
+    return Outcome.NOTHING;
   }
 
   private Outcome raiseVersion(int version) {

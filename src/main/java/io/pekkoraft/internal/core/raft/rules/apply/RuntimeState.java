@@ -4,6 +4,7 @@ import io.pekkoraft.CommandContext;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 
@@ -25,6 +26,8 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  *     there is no such command
  * @param hasLegacyRules true if the next commands were appended to the log by a leader that ran
  *     release 0.3.0 of this library, and must therefore be applied by the rules of that release
+ * @param formatVersion the group's {@linkplain FormatVersions format version}, which only a {@code
+ *     FORMAT} entry raises. The peers store and send nothing that requires a newer version
  */
 public record RuntimeState(
     EntryTimestamp stamp,
@@ -33,10 +36,18 @@ public record RuntimeState(
     int version,
     LogIndex restoredAt,
     LogIndex lastPublished,
-    boolean hasLegacyRules) {
+    boolean hasLegacyRules,
+    int formatVersion) {
   public static final RuntimeState INITIAL =
       new RuntimeState(
-          EntryTimestamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO, false);
+          EntryTimestamp.ZERO,
+          0,
+          TimerTable.EMPTY,
+          1,
+          LogIndex.ZERO,
+          LogIndex.ZERO,
+          false,
+          FormatVersions.OF_0_4_0);
 
   /**
    * Returns a copy whose time is advanced to the timestamp of the next entry.
@@ -54,32 +65,52 @@ public record RuntimeState(
         version,
         restoredAt,
         lastPublished,
-        hasLegacyRules);
+        hasLegacyRules,
+        formatVersion);
   }
 
   public RuntimeState withTimers(TimerTable changed) {
     return new RuntimeState(
-        stamp, sessionMillis, changed, version, restoredAt, lastPublished, hasLegacyRules);
+        stamp,
+        sessionMillis,
+        changed,
+        version,
+        restoredAt,
+        lastPublished,
+        hasLegacyRules,
+        formatVersion);
   }
 
   public RuntimeState withVersion(int raised) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, raised, restoredAt, lastPublished, hasLegacyRules);
+        stamp,
+        sessionMillis,
+        timers,
+        raised,
+        restoredAt,
+        lastPublished,
+        hasLegacyRules,
+        formatVersion);
   }
 
   public RuntimeState withRestoredAt(LogIndex index) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, index, lastPublished, hasLegacyRules);
+        stamp, sessionMillis, timers, version, index, lastPublished, hasLegacyRules, formatVersion);
   }
 
   RuntimeState withLastPublished(LogIndex index) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, restoredAt, index, hasLegacyRules);
+        stamp, sessionMillis, timers, version, restoredAt, index, hasLegacyRules, formatVersion);
   }
 
   public RuntimeState withLegacyRules(boolean inEffect) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, restoredAt, lastPublished, inEffect);
+        stamp, sessionMillis, timers, version, restoredAt, lastPublished, inEffect, formatVersion);
+  }
+
+  public RuntimeState withFormatVersion(int raised) {
+    return new RuntimeState(
+        stamp, sessionMillis, timers, version, restoredAt, lastPublished, hasLegacyRules, raised);
   }
 
   CommandContext contextOf(LogIndex index, Term term) {

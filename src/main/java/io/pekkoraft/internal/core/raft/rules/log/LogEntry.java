@@ -75,6 +75,11 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      */
     VERSION(10),
     /**
+     * Raises the group's format version to the version in the payload, and is otherwise a {@link
+     * #NO_OP}. Release 0.4.0 cannot read this kind.
+     */
+    FORMAT(12),
+    /**
      * The no-op entry that release 0.3.0 of this library wrote. Every leader starts its term with a
      * no-op, so the kind of the latest no-op before a command shows which release appended that
      * command to the log. The commands between this entry and the next {@link #NO_OP} are applied
@@ -106,6 +111,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
         case 9 -> CLOCK;
         case 10 -> VERSION;
         case 11 -> NO_OP;
+        case 12 -> FORMAT;
         default ->
             throw new IllegalArgumentException(
                 "A log entry has the unknown kind "
@@ -161,13 +167,20 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
   }
 
   public static LogEntry version(Term term, int version) {
-    return new LogEntry(
-        term, Kind.VERSION, Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(version).array()));
+    return new LogEntry(term, Kind.VERSION, bytesOf(version));
+  }
+
+  public static LogEntry format(Term term, int formatVersion) {
+    return new LogEntry(term, Kind.FORMAT, bytesOf(formatVersion));
+  }
+
+  private static Bytes bytesOf(int version) {
+    return Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(version).array());
   }
 
   /**
-   * Returns the state machine version that this entry puts into effect. This method is valid only
-   * for entries of kind {@link Kind#VERSION}.
+   * Returns the version that this entry puts into effect. This method is valid only for entries of
+   * kind {@link Kind#VERSION} or {@link Kind#FORMAT}.
    */
   public int version() {
     return payload.buffer().getInt();
