@@ -29,6 +29,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # The history tells tools/lint which files are new.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
