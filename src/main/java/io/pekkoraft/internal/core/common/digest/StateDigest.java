@@ -5,6 +5,7 @@ import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.pekko.serialization.Serialization;
@@ -28,6 +29,18 @@ public final class StateDigest {
   private static final ObjectMapper DEFAULT_MAPPER = new ObjectMapper();
 
   private StateDigest() {}
+
+  /** A call of {@code SnapshotFormat.digest}. */
+  @FunctionalInterface
+  public interface Digester<S> {
+    OptionalLong digest(S state) throws IOException;
+  }
+
+  /** Returns the fingerprint of a state, or empty if {@code digester} returns no digest. */
+  public static <S> Optional<StateFingerprint> fingerprint(S state, Digester<S> digester)
+      throws IOException {
+    return digester.digest(state).stream().mapToObj(StateFingerprint::of).findAny();
+  }
 
   /**
    * Computes the digest of a state that has a Jackson serializer, or is a {@code byte[]}, {@code

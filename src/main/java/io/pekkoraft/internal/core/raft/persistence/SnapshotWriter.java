@@ -5,6 +5,8 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.digest.StateDigest;
+import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
@@ -35,7 +37,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -331,9 +332,11 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    * and results in an empty digest, because the digest is used only to detect state divergence.
    */
   private Behavior<Command> onDigest(Digest request) {
-    var digest = OptionalLong.empty();
+    var digest = Optional.<StateFingerprint>empty();
     try {
-      digest = format.digest(request.state(), request.maxSize());
+      digest =
+          StateDigest.fingerprint(
+              request.state(), state -> format.digest(state, request.maxSize()));
     } catch (IOException | RuntimeException | StackOverflowError | LinkageError e) {
       getContext()
           .getLog()

@@ -2,12 +2,14 @@ package io.pekkoraft.internal.core.raft.protocol;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotSender.ChunkRange;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -78,9 +80,14 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /**
    * The digest of the peer's own state after the entry at {@code index}.
    *
-   * @param digest empty if no digest could be computed
+   * @param fingerprint empty if no digest could be computed
    */
-  record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
+  record Digested(LogIndex index, Optional<StateFingerprint> fingerprint)
+      implements SnapshotProgress {
+    public OptionalLong digest() {
+      return fingerprint.stream().mapToLong(StateFingerprint::digest).findAny();
+    }
+  }
 
   /**
    * The peer's state was serialized in memory and read back successfully, so a snapshot of it is

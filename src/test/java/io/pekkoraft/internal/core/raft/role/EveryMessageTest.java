@@ -24,6 +24,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.protocol.LeadershipPeriod;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
@@ -48,7 +49,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -125,7 +125,7 @@ class EveryMessageTest {
         new SelfMessage.EntriesRead(1, LogPosition.ORIGIN, new EntryList()),
         new SelfMessage.EntriesNotRead(1),
         new PeerMessage.StateDigestReply(P2, TERM, LogIndex.of(1), 7),
-        new SnapshotProgress.Digested(LogIndex.of(1), OptionalLong.of(7)),
+        new SnapshotProgress.Digested(LogIndex.of(1), Optional.of(StateFingerprint.of(7))),
         new PeerMessage.InstallSnapshot(P2, Term.of(2), CHUNK),
         new PeerMessage.InstallSnapshotReply(
             P2, TERM, SnapshotReceiver.replyInstalled(CHUNK), incarnationOf(P2)),

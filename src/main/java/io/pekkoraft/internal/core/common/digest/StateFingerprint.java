@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.core.common.digest;
+
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The digest of a state, and a description of the classes from which the digest was computed. Two
+ * releases of an application may represent the same state differently, for example because one has
+ * an additional field. Different digests therefore prove that states differ only if the
+ * fingerprints are {@linkplain #isComparableWith comparable}.
+ *
+ * @param shapes maps the hash of a class name to the hash of that class's declaration. At most
+ *     {@link #MAX_SHAPES} entries
+ */
+public record StateFingerprint(long digest, Map<Long, Long> shapes) {
+  static final int MAX_SHAPES = 64;
+
+  public StateFingerprint {
+    if (shapes.size() > MAX_SHAPES) {
+      throw new IllegalArgumentException("A fingerprint has too many shapes: " + shapes.size());
+    }
+    shapes = Map.copyOf(shapes);
+  }
+
+  /** Returns a fingerprint without shapes, which is comparable with every other fingerprint. */
+  public static StateFingerprint of(long digest) {
+    return new StateFingerprint(digest, Map.of());
+  }
+
+  /**
+   * Returns false if the states may have been computed with different declarations: a class has
+   * different shapes, or each state has a class that the other lacks, as after a renaming. The
+   * relation is symmetric, but not transitive.
+   */
+  public boolean isComparableWith(StateFingerprint other) {
+    return shapes.entrySet().containsAll(other.shapes.entrySet())
+        || other.shapes.entrySet().containsAll(shapes.entrySet());
+  }
+
+  /** Returns true if the two states are known to differ. */
+  public boolean differsFrom(StateFingerprint other) {
+    return digest != other.digest && isComparableWith(other);
+  }
+
+  /** Returns a fingerprint that also covers a part of the state with the given digest. */
+  public StateFingerprint plus(long otherDigest) {
+    return new StateFingerprint(digest + otherDigest, shapes);
+  }
+
+  /** Writes 9 bytes, and 16 bytes for each shape. Equal fingerprints have equal bytes. */
+  public void write(DataOutput out) throws IOException {
+    out.writeLong(digest);
+    out.writeByte(shapes.size());
+    for (Map.Entry<Long, Long> shape : new TreeMap<>(shapes).entrySet()) {
+      out.writeLong(shape.getKey());
+      out.writeLong(shape.getValue());
+    }
+  }
+
+  /**
+   * Reads what {@link #write} has written.
+   *
+   * @throws IOException if the bytes are not a fingerprint
+   */
+  public static StateFingerprint read(DataInput in) throws IOException {
+    long digest = in.readLong();
+    int count = in.readUnsignedByte();
+    if (count > MAX_SHAPES) {
+      throw new IOException("A fingerprint has too many shapes: " + count);
+    }
+    var shapes = new HashMap<Long, Long>();
+    for (int i = 0; i < count; i++) {
+      shapes.put(in.readLong(), in.readLong());
+    }
+    return new StateFingerprint(digest, shapes);
+  }
+}
