@@ -89,6 +89,16 @@ public record Problem(
   public enum Kind {
     // Problems that any peer can have.
 
+    /**
+     * The peer's state differs from that of other peers, or from the state that the peer had before
+     * a restart. See {@link RaftEvent.StateQuarantined}.
+     */
+    STATE_DIVERGED(Severity.ERROR, Check.READY),
+    /**
+     * The group still uses the format of an older release, so a rollback is possible, but replicas
+     * that differ are not detected.
+     */
+    UPGRADE_NOT_FINALIZED(Severity.WARNING),
     /** The peer is not running, cannot be reached, or has not responded in time. */
     NO_ANSWER(Severity.ERROR, Check.ALIVE),
     /**
@@ -189,8 +199,6 @@ public record Problem(
      * cannot form a quorum without a voter whose disk is full.
      */
     WRITES_REFUSED(Severity.ERROR),
-    /** A follower and the leader have different states after applying the same entries. */
-    STATE_DIVERGED(Severity.ERROR),
     /** The leader accepts no commands while it transfers leadership. */
     TRANSFERRING_LEADERSHIP(Severity.ERROR),
     /**

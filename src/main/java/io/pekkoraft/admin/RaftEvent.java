@@ -421,8 +421,8 @@ public sealed interface RaftEvent {
   /**
    * A follower and the leader have different states after applying the same entries. The peers
    * compare states of up to 32 MiB after each election, and every minute while commands arrive. The
-   * leader publishes this event. As long as the states differ, the leader's {@link Explanation}
-   * also reports the problem.
+   * leader publishes this event, and each peer outside an agreeing majority then publishes {@link
+   * StateQuarantined}.
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0 if no such
    *     index is known
@@ -440,14 +440,40 @@ public sealed interface RaftEvent {
           + "not later than index "
           + differentAt
           + ". Usually the peers run different versions of the state machine, the state machine is"
-          + " not deterministic, or a snapshot was read back as a different state. Run the same"
-          + " deterministic version on all nodes, then remove the peer with the wrong state from"
-          + " the group and add it again with an empty disk";
+          + " not deterministic, or a snapshot was read back as a different state. See"
+          + " docs/raft/troubleshooting.md#states-differ";
     }
 
     @Override
     public boolean isWarning() {
       return true;
+    }
+  }
+
+  /**
+   * The peer neither leads nor answers, because its state is outside an agreeing majority, or
+   * because a replay of its log did not reproduce its former state. The state is preserved until
+   * {@code RaftAdmin.repairState} or a leader's snapshot replaces it.
+   *
+   * @param reason the cause and the remedy
+   */
+  record StateQuarantined(String group, PeerId peer, String reason) implements RaftEvent {
+    @Override
+    public String description() {
+      return reason;
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /** The peer serves again after {@link StateQuarantined}. */
+  record StateRepaired(String group, PeerId peer) implements RaftEvent {
+    @Override
+    public String description() {
+      return "serves again, because its state is now that of the group";
     }
   }
 

@@ -3,12 +3,14 @@ package io.pekkoraft.internal.core.raft.persistence;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
@@ -31,7 +33,8 @@ import java.util.function.BiFunction;
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
  *            elapsed:8 wall-clock:8 session-time:8 count:4 timer* extension?
- *   extension := format-version:4
+ *   extension := format-version:4 quarantine
+ *   quarantine := 0:1 | 1:1 cause:1 equal-at:8 found-at:8
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
@@ -69,6 +72,13 @@ final class RuntimeStateFormat {
     }
     if (state.formatVersion() >= FormatVersions.OF_0_5_0) {
       out.writeInt(state.formatVersion());
+      out.writeBoolean(state.quarantine().isPresent());
+      if (state.quarantine().orElse(null)
+          instanceof StateQuarantine(var cause, var equalAt, var foundAt)) {
+        out.writeByte(cause.ordinal());
+        out.writeLong(equalAt.value());
+        out.writeLong(foundAt.value());
+      }
     }
   }
 
@@ -95,11 +105,18 @@ final class RuntimeStateFormat {
       timers = add.apply(timers, readTimer(in));
     }
     var formatVersion = FormatVersions.OF_0_4_0;
+    var quarantine = Optional.<StateQuarantine>empty();
     if (layout > SnapshotContent.VERSION_OF_0_4_0) {
       formatVersion = in.readInt();
       var refusal = FormatVersions.SUPPORTED.refusal("The snapshot", formatVersion);
       if (refusal.isPresent()) {
         throw new IOException(refusal.get());
+      }
+      if (in.readBoolean()) {
+        var cause = StateQuarantine.Cause.values()[in.readByte()];
+        quarantine =
+            Optional.of(
+                new StateQuarantine(cause, LogIndex.of(in.readLong()), LogIndex.of(in.readLong())));
       }
     }
     return new RuntimeState(
@@ -110,7 +127,8 @@ final class RuntimeStateFormat {
         restoredAt,
         lastPublished,
         hasLegacyRules,
-        formatVersion);
+        formatVersion,
+        quarantine);
   }
 
   private static Timer readTimer(DataInputStream in) throws IOException {

@@ -162,6 +162,11 @@ public final class Applier<State> {
     return runtime;
   }
 
+  /** Sets or removes the mark that keeps the current state from being served. */
+  public void setQuarantine(Optional<StateQuarantine> quarantine) {
+    runtime = runtime.withQuarantine(quarantine);
+  }
+
   /**
    * Returns the newest version that this peer's state machine implements. The version in effect in
    * the group may be different.
@@ -362,7 +367,7 @@ public final class Applier<State> {
     }
     sessions().setLegacyRules(runtime.hasLegacyRules());
     return switch (entry.kind()) {
-      case CONFIGURATION, SKIP, CLOCK -> Outcome.NOTHING;
+      case CONFIGURATION, SKIP, CLOCK, DIVERGENCE, STATE_REPAIR -> Outcome.NOTHING;
       case NO_OP, LEGACY_NO_OP -> {
         runtime = runtime.withLegacyRules(entry.kind() == LogEntry.Kind.LEGACY_NO_OP);
         yield Outcome.NOTHING;

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
+import java.util.Optional;
 
 /**
  * The replicated state that the library maintains on behalf of a state machine, apart from the
@@ -28,6 +29,8 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  *     release 0.3.0 of this library, and must therefore be applied by the rules of that release
  * @param formatVersion the group's {@linkplain FormatVersions format version}, which only a {@code
  *     FORMAT} entry raises. The peers store and send nothing that requires a newer version
+ * @param quarantine present if the state must not be served. This is the only component that may
+ *     differ between peers
  */
 public record RuntimeState(
     EntryTimestamp stamp,
@@ -37,7 +40,8 @@ public record RuntimeState(
     LogIndex restoredAt,
     LogIndex lastPublished,
     boolean hasLegacyRules,
-    int formatVersion) {
+    int formatVersion,
+    Optional<StateQuarantine> quarantine) {
   public static final RuntimeState INITIAL =
       new RuntimeState(
           EntryTimestamp.ZERO,
@@ -47,7 +51,8 @@ public record RuntimeState(
           LogIndex.ZERO,
           LogIndex.ZERO,
           false,
-          FormatVersions.OF_0_4_0);
+          FormatVersions.OF_0_4_0,
+          Optional.empty());
 
   /**
    * Returns a copy whose time is advanced to the timestamp of the next entry.
@@ -66,7 +71,8 @@ public record RuntimeState(
         restoredAt,
         lastPublished,
         hasLegacyRules,
-        formatVersion);
+        formatVersion,
+        quarantine);
   }
 
   public RuntimeState withTimers(TimerTable changed) {
@@ -78,7 +84,8 @@ public record RuntimeState(
         restoredAt,
         lastPublished,
         hasLegacyRules,
-        formatVersion);
+        formatVersion,
+        quarantine);
   }
 
   public RuntimeState withVersion(int raised) {
@@ -90,27 +97,73 @@ public record RuntimeState(
         restoredAt,
         lastPublished,
         hasLegacyRules,
-        formatVersion);
+        formatVersion,
+        quarantine);
   }
 
   public RuntimeState withRestoredAt(LogIndex index) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, index, lastPublished, hasLegacyRules, formatVersion);
+        stamp,
+        sessionMillis,
+        timers,
+        version,
+        index,
+        lastPublished,
+        hasLegacyRules,
+        formatVersion,
+        quarantine);
   }
 
   RuntimeState withLastPublished(LogIndex index) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, restoredAt, index, hasLegacyRules, formatVersion);
+        stamp,
+        sessionMillis,
+        timers,
+        version,
+        restoredAt,
+        index,
+        hasLegacyRules,
+        formatVersion,
+        quarantine);
   }
 
   public RuntimeState withLegacyRules(boolean inEffect) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, restoredAt, lastPublished, inEffect, formatVersion);
+        stamp,
+        sessionMillis,
+        timers,
+        version,
+        restoredAt,
+        lastPublished,
+        inEffect,
+        formatVersion,
+        quarantine);
   }
 
   public RuntimeState withFormatVersion(int raised) {
     return new RuntimeState(
-        stamp, sessionMillis, timers, version, restoredAt, lastPublished, hasLegacyRules, raised);
+        stamp,
+        sessionMillis,
+        timers,
+        version,
+        restoredAt,
+        lastPublished,
+        hasLegacyRules,
+        raised,
+        quarantine);
+  }
+
+  RuntimeState withQuarantine(Optional<StateQuarantine> changed) {
+    return new RuntimeState(
+        stamp,
+        sessionMillis,
+        timers,
+        version,
+        restoredAt,
+        lastPublished,
+        hasLegacyRules,
+        formatVersion,
+        changed);
   }
 
   CommandContext contextOf(LogIndex index, Term term) {

@@ -79,6 +79,13 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      * #NO_OP}. Release 0.4.0 cannot read this kind.
      */
     FORMAT(12),
+    /** Quarantines the peers whose states differ. The payload is a {@code Divergence}. */
+    DIVERGENCE(13),
+    /**
+     * Makes all peers replace their states with that of the leader that appended the entry. The
+     * payload is a {@code RepairSource}.
+     */
+    STATE_REPAIR(14),
     /**
      * The no-op entry that release 0.3.0 of this library wrote. Every leader starts its term with a
      * no-op, so the kind of the latest no-op before a command shows which release appended that
@@ -112,6 +119,8 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
         case 10 -> VERSION;
         case 11 -> NO_OP;
         case 12 -> FORMAT;
+        case 13 -> DIVERGENCE;
+        case 14 -> STATE_REPAIR;
         default ->
             throw new IllegalArgumentException(
                 "A log entry has the unknown kind "
