@@ -7,6 +7,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.FormatStatus;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftEvent;
@@ -14,6 +15,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.group.CatchUpWait;
@@ -29,6 +31,7 @@ import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
 import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
 import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
+import io.pekkoraft.protocol.ClientMessage.Upgrade;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -318,6 +321,66 @@ public final class RaftAdmin {
               + " and may have acknowledged it, so it can't be skipped. Transfer leadership to this"
               + " peer, and replace the peers that can't apply the entry.");
     }
+  }
+
+  // Upgrades of the library.
+
+  /** Returns the format version that the group uses, and the versions that its members support. */
+  public CompletionStage<FormatStatus> formatStatus() {
+    return upgrade(false);
+  }
+
+  /**
+   * Finalizes an upgrade of the library: makes the group use the newest format version. <b>The
+   * nodes of its members can then no longer be rolled back.</b> The call is safe to repeat, and
+   * changes nothing in a group that is finalized.
+   *
+   * @return a future that completes when the version is active. It fails with {@link
+   *     RaftException.ChangeRefused} if a member does not answer or runs an older release, or if
+   *     the group belongs to a cluster, which is finalized as a whole
+   */
+  public CompletionStage<FormatStatus> finalizeUpgrade() {
+    return upgrade(true);
+  }
+
+  private CompletionStage<FormatStatus> upgrade(boolean finalizing) {
+    return members()
+        .thenCombine(status(), this::statusUnderOldLeader)
+        .thenCompose(ofOldLeader -> {
+          if (ofOldLeader.isEmpty()) {
+            return router.ask(Retry.IDEMPOTENT, replyTo -> new Upgrade(finalizing, replyTo));
+          }
+          var obstacle = ofOldLeader.get().obstacle();
+          if (finalizing) {
+            throw new ChangeRefused(
+                ChangeRefused.Reason.NOT_READY,
+                "Group "
+                    + name()
+                    + " was not finalized. "
+                    + obstacle.orElse("Upgrade its nodes first."));
+          }
+          return CompletableFuture.completedStage(ofOldLeader.get());
+        });
+  }
+
+  /**
+   * Returns the status from this node's own knowledge if the leader runs release 0.4.0, which does
+   * not know the request {@link Upgrade}. Returns empty otherwise.
+   */
+  private Optional<FormatStatus> statusUnderOldLeader(
+      VersionedConfiguration members, SortedMap<PeerId, RaftStatus> statuses) {
+    var supported = new TreeMap<PeerId, Integer>();
+    var silent = new TreeSet<PeerId>();
+    for (var member : members.configuration().peers()) {
+      PeerRegistry.get(peers.system())
+          .formatsOf(name(), member)
+          .filter(formats -> statuses.containsKey(member))
+          .ifPresentOrElse(it -> supported.put(member, it.supported()), () -> silent.add(member));
+    }
+    return GroupPeers.leaderAmong(statuses.values())
+        .map(leader -> supported.get(leader.id()))
+        .filter(version -> version < FormatVersions.OF_0_5_0)
+        .map(version -> new FormatStatus(version, supported, silent));
   }
 
   // Peers of this actor system.

@@ -8,6 +8,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.FormatStatus;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
@@ -302,6 +303,19 @@ public sealed interface ClientMessage extends RaftMessage {
   record GetMembers(ActorRef<StatusReply<VersionedConfiguration>> replyTo)
       implements Request<VersionedConfiguration> {
     public GetMembers {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks the leader for the format versions of the group and its members.
+   *
+   * @param finalizing whether to activate the newest version first. If a member does not answer or
+   *     does not support that version, the reply is a {@link RaftException.ChangeRefused}
+   */
+  record Upgrade(boolean finalizing, ActorRef<StatusReply<FormatStatus>> replyTo)
+      implements Request<FormatStatus> {
+    public Upgrade {
       Objects.requireNonNull(replyTo, "replyTo must not be null");
     }
   }

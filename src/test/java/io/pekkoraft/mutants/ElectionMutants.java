@@ -197,7 +197,8 @@ final class ElectionMutants {
                 Scenario.CHAOS,
                 edit(
                     "internal/core/raft/role/Leader.java",
-                    "scheduleHeartbeat(); replicator.append(LogEntry.noOp(term));",
+                    "scheduleHeartbeat();"
+                        + " replicator.append(features.firstEntry(LogEntry.noOp(term)));",
                     "scheduleHeartbeat();"))
             .withFirstSeed(5));
   }

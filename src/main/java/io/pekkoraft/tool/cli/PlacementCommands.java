@@ -61,10 +61,6 @@ final class PlacementCommands {
     return valueOf(ctl.endpoints().get(PATH, PlacementStatus.class));
   }
 
-  static <T> T get(CtlCommand ctl, String part, Class<T> result) {
-    return valueOf(ctl.endpoints().get(PATH + "/" + part, result));
-  }
-
   static <T> T post(HttpCommand ctl, String action, Object body, Class<T> result) {
     return valueOf(ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, result));
   }

@@ -544,8 +544,8 @@ class StoredFormatsTest {
       new StoredViews(app.system).assertContent();
     }
     assertThat(FormatMarker.check(directory.resolve(name)).orElseThrow().version())
-        .as("an earlier release must refuse what this build has written")
-        .isEqualTo(FormatVersions.SUPPORTED.newest());
+        .as("0.3.0 must refuse what this build has written, and 0.4.0 must still accept it")
+        .isEqualTo(FormatVersions.OF_0_4_0);
   }
 
   /** The kinds of data that 0.2.0 has had, too. */

@@ -105,6 +105,9 @@ public final class ClusterPlacement implements Placement {
       throw new IllegalArgumentException(mismatch.get());
     }
     this.knownPlacement = new KnownPlacement();
+    Placement.governFormats(
+        system,
+        () -> knownPlacement.table().stream().mapToInt(PlacementTable::formatVersion).findAny());
     this.node = RaftNode.get(system);
     node.requireSupported(setup.raft());
     this.settings = PlacementSettings.create(configOf(system), node.address());

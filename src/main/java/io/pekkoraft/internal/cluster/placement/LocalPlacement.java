@@ -9,6 +9,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.files.NodeFormat;
 import io.pekkoraft.internal.core.common.settings.LogSize;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
@@ -20,6 +21,7 @@ import io.pekkoraft.javadsl.RaftSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -59,7 +61,7 @@ public final class LocalPlacement implements Placement {
   private final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
-  private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
+  private volatile OptionalInt formatVersion = OptionalInt.empty();
   private volatile PlacementGroup placementGroup;
   private volatile LocalMachineGroups machines;
 
@@ -92,6 +94,7 @@ public final class LocalPlacement implements Placement {
 
   @Override
   public void start() {
+    Placement.governFormats(system, () -> formatVersion);
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
     // Until the table has been read, start only event group 0 and the event groups that already
     // have data. The configuration may wrongly specify more event groups than the table records. A
@@ -164,14 +167,17 @@ public final class LocalPlacement implements Placement {
             stored
                 .map(CompletableFuture::completedStage)
                 .orElseGet(() ->
-                    placementGroup.store(firstTable(Math.max(groups.size(), setup.groups())))));
+                    placementGroup.store(
+                        firstTable(Math.max(groups.size(), setup.groups()))
+                            .withFormatVersion(NodeFormat.get(system).active()))));
   }
 
   private CompletionStage<PlacementTable> activate(PlacementTable table) {
     return CompletableFuture.supplyAsync(
         () -> {
           FormatMarker.raiseIfMarked(DataDirectory.of(system), table.formatVersion());
-          formatVersion = FormatVersions.SUPPORTED.writtenAfter(table.formatVersion());
+          formatVersion =
+              OptionalInt.of(FormatVersions.SUPPORTED.writtenAfter(table.formatVersion()));
           return table;
         },
         RaftDispatchers.blocking(system));
@@ -234,7 +240,7 @@ public final class LocalPlacement implements Placement {
 
   @Override
   public int formatVersion() {
-    return formatVersion;
+    return formatVersion.orElse(FormatVersions.SUPPORTED.oldest());
   }
 
   @Override

@@ -7,9 +7,11 @@ import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.files.NodeFormat;
 import io.pekkoraft.internal.core.common.settings.LogSize;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -17,6 +19,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -288,6 +291,18 @@ public interface Placement {
    * a placement table, the result is the oldest version that this release supports.
    */
   int formatVersion();
+
+  /**
+   * Makes the groups that a placement manages follow its format version.
+   *
+   * @param stored supplies the version in the placement table, or empty while the table is unknown
+   */
+  static void governFormats(ActorSystem<?> system, Supplier<OptionalInt> stored) {
+    var names = GroupNames.get(system);
+    NodeFormat.get(system)
+        .follow(
+            group -> PlacementTable.isOfEventStore(group) || names.isOfMachineGroup(group), stored);
+  }
 
   /**
    * Returns the operations that report and raise the active format version. Call this method only

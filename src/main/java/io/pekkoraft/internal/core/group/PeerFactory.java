@@ -222,7 +222,9 @@ public final class PeerFactory {
     if (machine instanceof OnDiskStateMachine onDisk) {
       onDisk.attach(system, group, id);
     }
-    var persistence = PeerStorage.persistenceOf(group, id, settings).factory(journalLoss);
+    var persistence =
+        PeerStorage.persistenceOf(group, id, settings)
+            .factory(journalLoss, environment.network().upgrade());
     return create(system, group, id, founders, machine, settings, environment, persistence);
   }
 

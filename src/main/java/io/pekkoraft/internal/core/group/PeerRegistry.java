@@ -8,6 +8,7 @@ import static java.util.stream.Collectors.toSet;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.files.NodeFormat;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
@@ -18,10 +19,12 @@ import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
+import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeTransport;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import io.pekkoraft.internal.core.transport.PeerLocator;
@@ -34,6 +37,7 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
@@ -564,16 +568,45 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .isPresent();
   }
 
+  /** Returns what the node of a peer has last reported, or empty if that is unknown. */
+  public Optional<NodeFormats> formatsOf(String group, PeerId peer) {
+    var remote = remoteNodeOf(group, peer).filter(address -> find(group, peer).isEmpty());
+    if (remote.isPresent()) {
+      return node().orElseThrow().formatsOf(remote.get());
+    }
+    // A group without a locator has all its peers in this actor system.
+    var isLocal =
+        find(group, peer).isPresent()
+            || node()
+                .filter(it -> !it.peersOf(group).isEmpty() && it.nodeOf(group, peer).isEmpty())
+                .isEmpty();
+    return isLocal
+        ? Optional.of(NodeFormats.ofThisRelease(NodeFormat.get(system).active()))
+        : Optional.empty();
+  }
+
   private final class RegistryNetwork implements PeerNetwork {
     private final String group;
     private final PeerKey peerKey;
     private final Optional<DeletedGroup> deletedGroup;
+    private final NodeUpgrade upgrade;
     private LocalPeer registered;
 
     private RegistryNetwork(String group, PeerKey peerKey, Optional<DeletedGroup> deletedGroup) {
       this.deletedGroup = deletedGroup;
       this.group = group;
       this.peerKey = peerKey;
+      this.upgrade = new RegisteredPeerUpgrade(system, group, peer -> formatsOf(group, peer));
+    }
+
+    @Override
+    public OptionalInt supportedFormat(PeerId peer) {
+      return formatsOf(group, peer).stream().mapToInt(NodeFormats::supported).findAny();
+    }
+
+    @Override
+    public NodeUpgrade upgrade() {
+      return upgrade;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.transport;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
@@ -90,6 +91,17 @@ public interface NodeTransport {
    */
   default boolean isConnected(Address node) {
     return true;
+  }
+
+  /** Sets the {@link NodeFormats#active} version that this node reports to other nodes. */
+  default void advertise(int activeFormat) {}
+
+  /**
+   * Returns what another node has last reported, or empty if that node has not connected yet. The
+   * default describes a new node of this release.
+   */
+  default Optional<NodeFormats> formatsOf(Address node) {
+    return Optional.of(NodeFormats.ofThisRelease(FormatVersions.SUPPORTED.newest()));
   }
 
   /**

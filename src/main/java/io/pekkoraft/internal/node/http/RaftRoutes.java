@@ -56,7 +56,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *
  * <p>When the routes are obtained through {@code RaftManagement}, they serve all groups of a node.
  * If the node has several groups, a query parameter such as {@code ?group=events-7} selects the
- * group. The exception is {@code skip-entry}, which names the group in its body.
+ * group. The exception is {@code skip-entry}, which names the group in its body. The routes of
+ * {@link UpgradeRoute} are included.
  */
 public final class RaftRoutes extends AdminDirectives {
   /**
@@ -133,9 +134,14 @@ public final class RaftRoutes extends AdminDirectives {
                             // Disable the HTTP request timeout, because a membership change has its
                             // own timeout.
                             withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
+                new UpgradeRoute(this::plainGroups).route(),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),
                 path("skip-entry", () -> adminPost(answer(SkipRequest.class, this::skipEntry)))));
+  }
+
+  private List<RaftAdmin> plainGroups() {
+    return names.get().stream().filter(isPlaced.negate()).map(admins).toList();
   }
 
   private Route query(Function<RaftAdmin, Route> inner) {

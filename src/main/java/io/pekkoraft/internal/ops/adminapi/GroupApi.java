@@ -9,6 +9,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.FormatStatus;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
@@ -45,6 +46,21 @@ public interface GroupApi {
   record TransferRequest(Optional<PeerId> to) {}
 
   record Transferred(PeerId to) {}
+
+  /** The format versions of a node's plain groups, by group name. */
+  record GroupFormats(SortedMap<String, FormatStatus> groups) {
+    /** Returns why the first group that is not ready cannot be finalized now. */
+    public Optional<String> obstacle() {
+      return groups.entrySet().stream()
+          .flatMap(it ->
+              it
+                  .getValue()
+                  .obstacle()
+                  .map(why -> "Group " + it.getKey() + " is not ready. " + why)
+                  .stream())
+          .findFirst();
+    }
+  }
 
   /**
    * A request that one or all peers take a snapshot.

@@ -14,8 +14,12 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +68,10 @@ public final class BackupSource implements BackupContent {
   private final Instant began;
   private final List<LocalSnapshots.Taken> snapshots = new ArrayList<>();
   private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
+
+  /** The newest format version among the plain groups, which are finalized one by one. */
+  private int plainFormat = FormatVersions.SUPPORTED.oldest();
+
   private MachineCopies machines = MachineCopies.NONE;
 
   /**
@@ -163,6 +171,12 @@ public final class BackupSource implements BackupContent {
     var barrier = patiently(() -> ConfirmedLeader.of(system, group)).lastIndex();
     var snapshot = patiently(() -> local.take(group, barrier));
     snapshots.add(snapshot);
+    try {
+      var content = new SnapshotInputStream(snapshot.content());
+      plainFormat = Math.max(plainFormat, SnapshotContent.formatVersionOf(content));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     plainGroups.add(
         new BackupManifest.PlainGroup(
             group,
@@ -213,7 +227,8 @@ public final class BackupSource implements BackupContent {
     var placement = scope.map(BackupScope::placement);
     files.add(
         new BackupManifest(
-            placement.map(Placement::formatVersion).orElse(FormatVersions.SUPPORTED.oldest()),
+            machines.formatVersion(
+                Math.max(plainFormat, placement.map(Placement::formatVersion).orElse(0))),
             UUID.randomUUID().toString(),
             began.toString(),
             savedGroups(),

@@ -1,6 +1,11 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +41,23 @@ public final class MachineCopies implements AutoCloseable {
 
   List<BackupManifest.MachineGroup> groups() {
     return copies.stream().map(MachineSnapshots.Copy::group).toList();
+  }
+
+  /**
+   * Returns the format version of a backup with these snapshots. The version can exceed {@code
+   * ofCluster}, because the node of a snapshot may learn of a finalized upgrade before this node.
+   */
+  int formatVersion(int ofCluster) {
+    var version = ofCluster;
+    for (var copy : copies) {
+      try {
+        var content = new BufferedInputStream(Channels.newInputStream(copy.file().position(0)));
+        version = Math.max(version, SnapshotContent.formatVersionOf(content));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    return version;
   }
 
   List<String> missing() {
@@ -81,7 +103,7 @@ public final class MachineCopies implements AutoCloseable {
     var files = new PendingFiles();
     files.add(
         new BackupManifest(
-            format,
+            formatVersion(format),
             UUID.randomUUID().toString(),
             ended.toString(),
             List.of(),

@@ -52,7 +52,9 @@ public final class RestoredPeers {
       Map<String, RestoredSnapshot> snapshots,
       Function<Path, FounderStorage> storage)
       throws IOException {
-    FormatMarker.raise(directory, cluster.format());
+    // A snapshot can be newer than the events that are restored with it.
+    var formats = snapshots.values().stream().mapToInt(snapshot -> snapshot.backup().format());
+    FormatMarker.raise(directory, formats.reduce(cluster.format(), Math::max));
     if (cluster.shape().isCluster()) {
       var files = PlacementFiles.in(PlacementSettings.directoryIn(directory.toString()));
       files.assignId(id);

@@ -28,11 +28,13 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.files.NodeFormat;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LibraryVersion;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.LogLevels;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -673,10 +675,18 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
       adopt(
           PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas())
-              .withFormatVersion(first.formatVersion()));
+              .withFormatVersion(Math.min(first.formatVersion(), activeFormatOfNodes())));
     } else {
       reportWaiting(first.describeWait());
     }
+  }
+
+  /** A cluster does not start finalized on nodes whose plain groups may still be rolled back. */
+  private int activeFormatOfNodes() {
+    return nodes.others().stream()
+        .flatMap(other -> node.formatsOf(other.address()).stream())
+        .mapToInt(NodeFormats::active)
+        .reduce(NodeFormat.get(getContext().getSystem()).active(), Math::min);
   }
 
   /**

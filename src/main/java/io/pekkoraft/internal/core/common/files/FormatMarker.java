@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.common.files;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
@@ -21,8 +22,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param mode whether the directory belongs to a cluster node or to a single JVM, or null until
  *     {@link #claim(Path, Mode)} has recorded that
+ * @param unused true from the creation of the directory until {@link #raise} records that it has
+ *     data of some version. Until then, a rollback has nothing to lose; see {@link NodeFormat}
  */
-public record FormatMarker(int version, @Nullable Mode mode) {
+public record FormatMarker(
+    int version,
+    @Nullable Mode mode,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unused) {
   public static final String FILE = "format";
 
   /**
@@ -107,19 +113,27 @@ public record FormatMarker(int version, @Nullable Mode mode) {
    * marker if they are missing, and raises the recorded format version if it is lower than the
    * oldest version that this release writes.
    */
-  public static void checkOrCreate(Path directory) {
-    raise(directory, FormatVersions.SUPPORTED.oldest());
+  public static synchronized void checkOrCreate(Path directory) {
+    var oldest = FormatVersions.SUPPORTED.oldest();
+    var found = check(directory);
+    if (found.isEmpty()) {
+      new FormatMarker(oldest, null, true).writeTo(directory);
+    } else if (found.get().version() < oldest) {
+      raise(directory, oldest);
+    }
   }
 
   /**
    * Like {@link #checkOrCreate}, and also durably raises the recorded format version to {@code
-   * atLeast} if it is lower.
+   * atLeast} if it is lower. The directory is no longer {@link #unused} afterwards.
    */
   public static synchronized void raise(Path directory, int atLeast) {
-    var version = FormatVersions.SUPPORTED.writtenAfter(atLeast);
     var found = check(directory);
-    if (found.filter(marker -> marker.version() >= version).isEmpty()) {
-      new FormatMarker(version, found.map(FormatMarker::mode).orElse(null)).writeTo(directory);
+    var stored = found.map(FormatMarker::version).orElse(0);
+    var version = FormatVersions.SUPPORTED.writtenAfter(Math.max(stored, atLeast));
+    var raised = new FormatMarker(version, found.map(FormatMarker::mode).orElse(null), false);
+    if (!found.equals(Optional.of(raised))) {
+      raised.writeTo(directory);
     }
   }
 
@@ -138,7 +152,8 @@ public record FormatMarker(int version, @Nullable Mode mode) {
     }
     if (recorded.isEmpty()) {
       int version = found.map(FormatMarker::version).orElse(FormatVersions.SUPPORTED.oldest());
-      new FormatMarker(version, mode).writeTo(directory);
+      new FormatMarker(version, mode, found.map(FormatMarker::unused).orElse(true))
+          .writeTo(directory);
     }
   }
 
@@ -168,9 +183,13 @@ public record FormatMarker(int version, @Nullable Mode mode) {
    * that keeps its data in memory.
    */
   public static void raiseIfMarked(String directory, int version) {
-    if (Files.exists(Path.of(directory, FILE))) {
+    if (exists(Path.of(directory))) {
       raise(Path.of(directory), version);
     }
+  }
+
+  static boolean exists(Path directory) {
+    return Files.exists(directory.resolve(FILE));
   }
 
   private static boolean hasData(Path directory) throws IOException {

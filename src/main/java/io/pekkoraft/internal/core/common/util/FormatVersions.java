@@ -21,7 +21,7 @@ public record FormatVersions(int oldest, int newest) {
    * such data, it raises the data's format version, so that the earlier release rejects the data
    * instead of misreading it.
    */
-  public static final FormatVersions SUPPORTED = new FormatVersions(9, 9);
+  public static final FormatVersions SUPPORTED = new FormatVersions(9, 10);
 
   /**
    * The format version of release 0.3.0, which is the oldest version that can be read. Releases

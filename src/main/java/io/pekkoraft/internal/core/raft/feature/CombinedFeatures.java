@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.feature;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
@@ -43,6 +44,25 @@ final class CombinedFeatures implements PeerFeature {
   @Override
   public Optional<String> whyUnfit(PeerId follower) {
     return Stream.of(features).flatMap(feature -> feature.whyUnfit(follower).stream()).findFirst();
+  }
+
+  @Override
+  public Optional<String> whyNotJoinable(PeerId newcomer) {
+    return Stream.of(features).flatMap(it -> it.whyNotJoinable(newcomer).stream()).findFirst();
+  }
+
+  @Override
+  public Optional<Problem> pendingUpgrade() {
+    return Stream.of(features).flatMap(feature -> feature.pendingUpgrade().stream()).findFirst();
+  }
+
+  @Override
+  public LogEntry firstEntry(LogEntry noOp) {
+    var entry = noOp;
+    for (var feature : features) {
+      entry = feature.firstEntry(entry);
+    }
+    return entry;
   }
 
   @Override

@@ -8,6 +8,8 @@ import io.pekkoraft.internal.core.raft.feature.disk.FullDisks;
 import io.pekkoraft.internal.core.raft.feature.disk.StalledLeaderTransfer;
 import io.pekkoraft.internal.core.raft.feature.failover.LeaderWatch;
 import io.pekkoraft.internal.core.raft.feature.failover.StaggeredElection;
+import io.pekkoraft.internal.core.raft.feature.format.HeldFormat;
+import io.pekkoraft.internal.core.raft.feature.format.LeaderFormat;
 import io.pekkoraft.internal.core.raft.feature.leaderactor.FailingActorTransfer;
 import io.pekkoraft.internal.core.raft.feature.leaderactor.LeaderActorFailures;
 import io.pekkoraft.internal.core.raft.feature.leaderactor.LeaderReadiness;
@@ -48,6 +50,7 @@ public final class PeerFeatures {
   private final StateRoundTrips roundTrips;
   private final NotificationPolls polls;
   private final VersionMismatch versionMismatch;
+  private final HeldFormat heldFormat;
   private final FailedTimers failedTimers;
   private final LeaderActorFailures actorFailures;
 
@@ -69,6 +72,7 @@ public final class PeerFeatures {
     this.roundTrips =
         new StateRoundTrips(context, peer.applier(), peer.snapshots(), peer.stateFault());
     this.versionMismatch = new VersionMismatch(state, peer.applier());
+    this.heldFormat = new HeldFormat(context.upgrade(), peer.applier());
     this.polls =
         new NotificationPolls(
             context, state, peer.applier(), dataLoss, versionMismatch::whyNotServing);
@@ -119,6 +123,7 @@ public final class PeerFeatures {
     var fullDisks = new FullDisks(context, state, replicator, leader.successors(), transfer);
     var all =
         withCommonFeatures(
+            new LeaderFormat(context, state, applier, peer.leaderContact(), leader),
             new LeaderVersion(state, applier, peer.leaderContact(), replicator, transfer),
             new LeaderRepairs(
                 state, peer.outbox(), peer.snapshots(), replicator, leader.successors(), transfer),
@@ -144,6 +149,7 @@ public final class PeerFeatures {
             roundTrips,
             polls,
             versionMismatch,
+            heldFormat,
             failedTimers,
             actorFailures);
     return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));

@@ -114,7 +114,7 @@ public final class HeartbeatSender {
    * Unlike {@link #sendImmediately}, this method does not postpone the time at which {@link
    * #sendIfOverdue} considers a heartbeat overdue.
    */
-  void sendRound() {
+  public void sendRound() {
     sendRound(followers.all().keySet(), /* mayCoalesce= */ false);
   }
 

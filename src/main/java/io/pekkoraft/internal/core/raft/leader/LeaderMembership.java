@@ -12,6 +12,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.raft.identity.KnownPeers;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
@@ -28,6 +29,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -66,6 +69,7 @@ public final class LeaderMembership implements KnownPeers {
   private final HeartbeatSender heartbeats;
   private final LeadershipTransfer transfer;
   private final TransferTargets successors;
+  private final Supplier<PeerFeature> features;
   private final long electedAtNanos;
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
@@ -101,7 +105,8 @@ public final class LeaderMembership implements KnownPeers {
       Replicator replicator,
       HeartbeatSender heartbeats,
       LeadershipTransfer transfer,
-      TransferTargets successors) {
+      TransferTargets successors,
+      Supplier<PeerFeature> features) {
     this.context = context;
     this.state = state;
     this.leaderContact = leaderContact;
@@ -111,6 +116,7 @@ public final class LeaderMembership implements KnownPeers {
     this.heartbeats = heartbeats;
     this.transfer = transfer;
     this.successors = successors;
+    this.features = features;
     this.electedAtNanos = context.nanoTime();
     knownIncarnations.put(state.id(), state.incarnation());
     // Notify the peers that the latest change removed, because the previous leader may not have
@@ -126,6 +132,11 @@ public final class LeaderMembership implements KnownPeers {
   public void request(ChangeMembership request) {
     try {
       requireNoChangeOrTransfer();
+      var refusal = refusalOfNewcomers(request);
+      if (refusal.isPresent()) {
+        request.replyTo().tell(StatusReply.error(refusal.get()));
+        return;
+      }
       // Check the quorum now, so that an impossible change is rejected before any peer has to catch
       // up.
       requireQuorum(nextConfiguration(request), request.change().addedVoters());
@@ -243,7 +254,26 @@ public final class LeaderMembership implements KnownPeers {
     }
   }
 
+  private Optional<ChangeRefused> refusalOfNewcomers(ChangeMembership request) {
+    var change = request.change();
+    return Stream.concat(change.addedVoters().stream(), change.addedLearners().stream())
+        .flatMap(id ->
+            features
+                .get()
+                .whyNotJoinable(id)
+                .map(reason -> id + " cannot join, so the members are unchanged. " + reason)
+                .stream())
+        .findFirst()
+        .map(text -> new ChangeRefused(ChangeRefused.Reason.NOT_READY, text));
+  }
+
   private void appendIfCaughtUp() {
+    // Check again, because a newcomer's node may have connected only after the request.
+    var refusal = currentChange.flatMap(this::refusalOfNewcomers);
+    if (refusal.isPresent()) {
+      giveUp(refusal.get());
+      return;
+    }
     var verdicts = new TreeMap<PeerId, Verdict>();
     catchingUp.forEach((newVoter, monitor) -> verdicts.put(newVoter, verdict(newVoter, monitor)));
     var tooSlow =
@@ -436,6 +466,9 @@ public final class LeaderMembership implements KnownPeers {
   public boolean admit(DiscoverGroup request) {
     var from = request.from();
     if (!state.configuration().allows(from, request.incarnation())) {
+      return false;
+    }
+    if (features.get().whyNotJoinable(from).isPresent()) {
       return false;
     }
     var hasSameIncarnation =

@@ -63,7 +63,8 @@ public record LeaderParts(
         new LeaderSessions(context, state, commands),
         new LeaderReads(
             context, state, outbox, applier, peer.readReplies(), replicator, heartbeats),
-        new LeaderMembership(context, state, contact, replicator, heartbeats, transfer, successors),
+        new LeaderMembership(
+            context, state, contact, replicator, heartbeats, transfer, successors, features),
         transfer,
         successors);
   }

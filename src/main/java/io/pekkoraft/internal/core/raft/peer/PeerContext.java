@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
+import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
@@ -183,6 +184,10 @@ public final class PeerContext {
   /** See {@link io.pekkoraft.internal.core.raft.protocol.PeerNetwork#supportedFormat}. */
   public OptionalInt supportedFormat(PeerId member) {
     return setup.environment().network().supportedFormat(member);
+  }
+
+  public NodeUpgrade upgrade() {
+    return setup.environment().network().upgrade();
   }
 
   public void publish(RaftEvent event) {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.peer;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -66,6 +67,26 @@ public interface PeerFeature {
    */
   default Optional<String> whyUnfit(PeerId follower) {
     return Optional.empty();
+  }
+
+  /**
+   * Returns the reason why {@code newcomer} must not join the group, even as a learner. Called on
+   * the leader.
+   *
+   * @return one or more sentences for the operator, or empty if this feature has no objection
+   */
+  default Optional<String> whyNotJoinable(PeerId newcomer) {
+    return Optional.empty();
+  }
+
+  /** Returns the problem to report while the group's upgrade is not finalized. */
+  default Optional<Problem> pendingUpgrade() {
+    return Optional.empty();
+  }
+
+  /** Returns the entry with which a leader starts its term: {@code noOp}, or a replacement. */
+  default LogEntry firstEntry(LogEntry noOp) {
+    return noOp;
   }
 
   /**

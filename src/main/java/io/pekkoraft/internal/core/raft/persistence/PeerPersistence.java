@@ -4,15 +4,18 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.pekko.JournalReplay;
 import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
+import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.EntriesNotRead;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PersistenceFailed;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -123,6 +126,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   /** Notifies the persistence actor that the replay of its journal has completed or failed. */
   private record ReplayEnded(Optional<Throwable> failure) {}
 
+  private record Marked(Write write) {}
+
   public static String persistenceId(String group, PeerId peer) {
     return ID_PREFIX + group + "/" + peer.value();
   }
@@ -135,11 +140,19 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    *     detected no loss. The supplier is called after the replay
    */
   public Factory factory(LongSupplier journalLoss) {
+    return factory(journalLoss, NodeUpgrade.OF_NEW_NODES);
+  }
+
+  /**
+   * Like {@link #factory(LongSupplier)}, but each write waits until the data directory is marked
+   * with the format version that the write needs.
+   */
+  public Factory factory(LongSupplier journalLoss, NodeUpgrade upgrade) {
     return (peer, replyTo, dispatcher) -> {
       var props =
           Props.create(
                   PersistentPersistence.class,
-                  () -> new PersistentPersistence(replyTo, journalLoss))
+                  () -> new PersistentPersistence(replyTo, journalLoss, upgrade))
               .withDispatcher(dispatcher);
       return Adapter.toTyped(Adapter.actorOf(peer, props, "persistence"));
     };
@@ -154,14 +167,17 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
       implements RecoveryPermitMailbox.Exempt {
     private final ActorRef<SelfMessage> peer;
     private final LongSupplier journalLoss;
+    private final NodeUpgrade upgrade;
     private final RecoveredState state = new RecoveredState();
     private final RetainedLog retained = new RetainedLog(keepBytes);
     private Retain needed = Retain.ALL;
     private long deletedThrough;
     private int unconfirmedEvents;
 
-    private PersistentPersistence(ActorRef<SelfMessage> peer, LongSupplier journalLoss) {
+    private PersistentPersistence(
+        ActorRef<SelfMessage> peer, LongSupplier journalLoss, NodeUpgrade upgrade) {
       this.journalLoss = journalLoss;
+      this.upgrade = upgrade;
       this.peer = peer;
     }
 
@@ -250,7 +266,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     @Override
     public Receive createReceive() {
       return receiveBuilder()
-          .match(Write.class, this::onWrite)
+          .match(Write.class, this::writeWhenMarked)
+          .match(Status.Failure.class, failure -> fail(failure.cause()))
+          .match(Marked.class, marked -> onWrite(marked.write()))
           .match(Read.class, this::onRead)
           .match(Retain.class, this::onRetain)
           .match(Discard.class, discard -> retained.discardThrough(discard.through()))
@@ -260,6 +278,28 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
           .match(DeleteMessagesSuccess.class, deleted -> {})
           .match(DeleteMessagesFailure.class, this::onDeleteFailed)
           .build();
+    }
+
+    /**
+     * Delays a write while the data directory is being marked. Later writes cannot overtake the
+     * delayed write, because a peer that has log entries sends one write at a time.
+     */
+    private void writeWhenMarked(Write write) {
+      for (var event : write.events()) {
+        if (event instanceof PeerEvent.EntriesAppended appended) {
+          appended
+              .entries()
+              .forEach(LogEntry.Kind.FORMAT, (entry, slot) -> upgrade.holds(entry.version()));
+        }
+      }
+      if (upgrade.isMarked()) {
+        onWrite(write);
+      } else {
+        var self = getSelf();
+        upgrade.whenMarked(
+            () -> self.tell(new Marked(write), self),
+            cause -> self.tell(new Status.Failure(cause), self));
+      }
     }
 
     /**

@@ -121,6 +121,16 @@ public final class SnapshotContent {
     RuntimeStateFormat.skip(data, layout);
   }
 
+  /** Returns the format version that a release must support to read the content. */
+  public static int formatVersionOf(InputStream in) throws IOException {
+    var data = new DataInputStream(in);
+    if (data.read() != VERSION) {
+      return FormatVersions.OF_0_4_0;
+    }
+    readSessions(data);
+    return RuntimeStateFormat.read(data, VERSION).formatVersion();
+  }
+
   private static byte readVersion(DataInputStream in) throws IOException {
     var version = in.readByte();
     if (version < VERSION_OF_0_3_0 || version > VERSION) {

@@ -74,10 +74,15 @@ public interface PeerNetwork {
 
   /**
    * Returns the newest format version that the node of {@code peer} supports, or empty if that is
-   * unknown, for example because the node has no connection to this node.
+   * unknown, for example because the node has not connected to this node yet.
    */
   default OptionalInt supportedFormat(PeerId peer) {
     return OptionalInt.of(FormatVersions.SUPPORTED.newest());
+  }
+
+  /** Returns the same object on each call. */
+  default NodeUpgrade upgrade() {
+    return NodeUpgrade.OF_NEW_NODES;
   }
 
   /**
@@ -134,6 +139,11 @@ public interface PeerNetwork {
       @Override
       public OptionalInt supportedFormat(PeerId peer) {
         return network.supportedFormat(peer);
+      }
+
+      @Override
+      public NodeUpgrade upgrade() {
+        return network.upgrade();
       }
     };
   }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.role;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
@@ -129,7 +130,7 @@ final class Leader extends Role {
   Role start() {
     electionTimer.cancel();
     scheduleHeartbeat();
-    replicator.append(LogEntry.noOp(term));
+    replicator.append(features.firstEntry(LogEntry.noOp(term)));
     become.publishRole();
     replicator.sendNewEntriesToAll();
     return this;
@@ -432,6 +433,11 @@ final class Leader extends Role {
   @Override
   public SortedMap<PeerId, FollowerStatus> followers() {
     return followers.status();
+  }
+
+  @Override
+  public Optional<Problem> pendingUpgrade() {
+    return features.pendingUpgrade();
   }
 
   @Override

@@ -147,6 +147,7 @@ record PeerInspector(
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
       failures.addAll(features.failedTimers().problems());
     }
+    currentRole.get().pendingUpgrade().ifPresent(failures::add);
     return failures;
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.role;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.core.raft.follower.SnapshotInstaller;
@@ -44,6 +45,11 @@ interface RoleStatus {
    * including {@link InterimLeader}.
    */
   default Optional<PeerFacts.LeaderFacts> leaderFacts() {
+    return Optional.empty();
+  }
+
+  /** Returns the problem that a leader reports until its group's upgrade is finalized. */
+  default Optional<Problem> pendingUpgrade() {
     return Optional.empty();
   }
 

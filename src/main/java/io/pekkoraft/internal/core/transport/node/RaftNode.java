@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.transport.node;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.files.NodeFormat;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
@@ -15,6 +16,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeCounters;
 import io.pekkoraft.internal.core.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import io.pekkoraft.internal.core.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.core.transport.NodeSettings;
@@ -94,6 +96,7 @@ public final class RaftNode implements Extension {
   private final LogicalClock clock;
   private final SystemClock systemClock;
   private final NodeSettings settings;
+  private final NodeFormat nodeFormat;
   private final NodeTransport directTransport;
   private final NodeTransport nodeTransport;
   private final HeartbeatCoalescer heartbeatCoalescer;
@@ -150,6 +153,8 @@ public final class RaftNode implements Extension {
     this.peerDiscovery = new PeerDiscovery(this, peerAddresses, () -> localPeers);
     inboundRequests.serve(PeerDiscovery.SERVICE, peerDiscovery);
     nodeFailureDetector.subscribe(this::onNodeEvent);
+    this.nodeFormat = NodeFormat.get(system);
+    nodeTransport.advertise(nodeFormat.active());
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
@@ -169,6 +174,7 @@ public final class RaftNode implements Extension {
   }
 
   private void tick() {
+    nodeTransport.advertise(nodeFormat.active());
     nodeFailureDetector.tick();
     peerDiscovery.tick();
   }
@@ -563,6 +569,11 @@ public final class RaftNode implements Extension {
    */
   public Optional<Long> uidOf(Address node) {
     return nodeFailureDetector.uidOf(node);
+  }
+
+  /** Returns the format versions that another node has reported, or empty if they are unknown. */
+  public Optional<NodeFormats> formatsOf(Address node) {
+    return nodeTransport.formatsOf(node);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.transport.relay;
 
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import io.pekkoraft.internal.core.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.core.transport.NodeMessage.Pong;
@@ -7,6 +8,7 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Relayed;
 import io.pekkoraft.internal.core.transport.NodeTransport;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.Address;
 
@@ -87,6 +89,17 @@ public final class RelayingTransport implements NodeTransport {
   @Override
   public boolean isConnected(Address node) {
     return direct.isConnected(nextHop(node));
+  }
+
+  @Override
+  public void advertise(int activeFormat) {
+    direct.advertise(activeFormat);
+  }
+
+  /** A node that is reached through a relay may have been rolled back since its last report. */
+  @Override
+  public Optional<NodeFormats> formatsOf(Address node) {
+    return nextHop(node).equals(node) ? direct.formatsOf(node) : Optional.empty();
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.FormatStatus;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
@@ -80,6 +81,7 @@ public final class ClientMessageFormat {
           Map.entry("take-snapshot", ClientMessage.TakeSnapshot.class),
           Map.entry("change-membership", ClientMessage.ChangeMembership.class),
           Map.entry("skip-entry", ClientMessage.SkipEntry.class),
+          Map.entry("upgrade", ClientMessage.Upgrade.class),
           Map.entry("get-members", ClientMessage.GetMembers.class),
           Map.entry("explain", ClientMessage.Explain.class),
           Map.entry("get-status", ClientMessage.GetStatus.class));
@@ -94,6 +96,7 @@ public final class ClientMessageFormat {
           Map.entry("peer-id", PeerId.class),
           Map.entry("log-position", LogPosition.class),
           Map.entry("versioned-configuration", VersionedConfiguration.class),
+          Map.entry("format-status", FormatStatus.class),
           Map.entry("raft-exception", SerializedRaftException.class),
           Map.entry("explanation", Explanation.class),
           Map.entry("raft-status", RaftStatusValue.class));
@@ -238,6 +241,7 @@ public final class ClientMessageFormat {
         || value instanceof SessionId
         || value instanceof PeerId
         || value instanceof LogPosition
+        || value instanceof FormatStatus
         || value instanceof VersionedConfiguration;
   }
 

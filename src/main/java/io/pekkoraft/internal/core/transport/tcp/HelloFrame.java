@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.transport.tcp;
 
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -19,8 +20,11 @@ import java.util.Locale;
  * @param to the address under which the sender knows the receiver
  * @param formats the range of format versions that the sender supports. A format version is a
  *     single number that covers all formats in which the library stores and sends data
+ * @param active the sender's {@link NodeFormats#active} version. If that version changes, the
+ *     sender repeats the hello. The field is omitted if it equals the oldest of {@code formats}, as
+ *     in release 0.4.0
  */
-record HelloFrame(String from, String to, FormatVersions formats) {
+record HelloFrame(String from, String to, FormatVersions formats, int active) {
   /** The frame type of a hello frame. The frame types of messages start at 1. */
   static final int TYPE = 0;
 
@@ -35,6 +39,10 @@ record HelloFrame(String from, String to, FormatVersions formats) {
     this(from, to, FormatVersions.SUPPORTED);
   }
 
+  HelloFrame(String from, String to, FormatVersions formats) {
+    this(from, to, formats, formats.oldest());
+  }
+
   byte[] toBytes() {
     var bytes = new ByteArrayOutputStream();
     try {
@@ -44,6 +52,9 @@ record HelloFrame(String from, String to, FormatVersions formats) {
       out.writeUTF(to);
       out.writeInt(formats.oldest());
       out.writeInt(formats.newest());
+      if (active != formats.oldest()) {
+        out.writeInt(active);
+      }
     } catch (IOException e) { // Cannot happen, because the bytes are written to memory.
       throw new UncheckedIOException(e);
     }
@@ -80,6 +91,8 @@ record HelloFrame(String from, String to, FormatVersions formats) {
               hello.formats,
               FormatVersions.SUPPORTED));
     }
-    return hello;
+    return in.available() < Integer.BYTES
+        ? hello
+        : new HelloFrame(hello.from, hello.to, hello.formats, in.readInt());
   }
 }

@@ -36,6 +36,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private final FrameAssembler fragments;
   private final Listener listener;
   private final ProcessEndDetector processEndDetector;
+  private final HelloExchange hellos;
 
   /** The address of the sending node, or null until its {@link HelloFrame} has arrived. */
   private String from;
@@ -47,12 +48,23 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
       FrameFormat format,
       FrameAssembler fragments,
       Listener listener,
-      ProcessEndDetector processEndDetector) {
+      ProcessEndDetector processEndDetector,
+      HelloExchange hellos) {
     this.self = self;
     this.format = format;
     this.fragments = fragments;
     this.listener = listener;
+    this.hellos = hellos;
     this.processEndDetector = processEndDetector;
+  }
+
+  InboundConnection(
+      String self,
+      FrameFormat format,
+      FrameAssembler fragments,
+      Listener listener,
+      ProcessEndDetector processEndDetector) {
+    this(self, format, fragments, listener, processEndDetector, new HelloExchange(self));
   }
 
   boolean hasReceivedHello() {
@@ -84,6 +96,8 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
       from = readHello(type, frame);
       helloTimer.cancel(false);
       processEndDetector.inboundOpened(from);
+    } else if (type == HelloFrame.TYPE) {
+      readHello(type, frame);
     } else if (type == FrameAssembler.TYPE) {
       readFragment(frame, context);
     } else {
@@ -145,6 +159,10 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
               + PrintableText.line(hello.from())
               + " has control characters. Correct pekko.remote.artery.canonical on that node.");
     }
+    if (from != null && !from.equals(hello.from())) {
+      throw new ProtocolException("The node sent a hello in the name of " + hello.from() + ".");
+    }
+    hellos.record(hello);
     return hello.from();
   }
 

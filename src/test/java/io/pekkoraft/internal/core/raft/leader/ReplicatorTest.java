@@ -20,6 +20,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
@@ -240,7 +241,13 @@ class ReplicatorTest {
     void lostProbe() {
       var leader = given().leader();
       leader.heartbeats();
-      leader.sends(P2, append(1, P1, at(term(0), index(0)), LogEntry.noOp(Term.of(1))));
+      leader.sends(
+          P2,
+          append(
+              1,
+              P1,
+              at(term(0), index(0)),
+              LogEntry.format(Term.of(1), FormatVersions.SUPPORTED.newest())));
     }
 
     @Test

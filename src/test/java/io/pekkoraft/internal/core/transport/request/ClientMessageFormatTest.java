@@ -102,6 +102,7 @@ class ClientMessageFormatTest {
                 PeerId.setOf("p4"), PeerId.setOf("p1"), PeerId.setOf("p5"), LogIndex.of(4)),
             ignoreRef()),
         new ClientMessage.SkipEntry(LogIndex.of(7), ignoreRef()),
+        new ClientMessage.Upgrade(true, ignoreRef()),
         new ClientMessage.GetMembers(ignoreRef()),
         new ClientMessage.Explain(ignoreRef()),
         new ClientMessage.GetStatus(ignoreRef()));

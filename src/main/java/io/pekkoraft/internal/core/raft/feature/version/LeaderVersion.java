@@ -84,7 +84,7 @@ public final class LeaderVersion implements PeerFeature {
   private static boolean hasOnlyNoOps(RaftLog log, LogIndex start) {
     return log.base().index().equals(start)
         && LongStream.rangeClosed(log.firstIndex().value(), log.lastIndex().value())
-            .allMatch(index -> log.entry(LogIndex.of(index)).kind() == LogEntry.Kind.NO_OP);
+            .allMatch(index -> log.entry(LogIndex.of(index)).isNoOp());
   }
 
   @Override

@@ -144,6 +144,11 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
     return new LogEntry(term, Kind.NO_OP, Bytes.EMPTY);
   }
 
+  /** Returns true for a {@link Kind#NO_OP}, and for the {@link Kind#FORMAT} that can replace it. */
+  public boolean isNoOp() {
+    return kind == Kind.NO_OP || kind == Kind.FORMAT;
+  }
+
   public static LogEntry command(Term term, Bytes payload) {
     return new LogEntry(term, Kind.COMMAND, payload);
   }
