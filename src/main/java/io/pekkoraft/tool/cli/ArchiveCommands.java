@@ -155,7 +155,7 @@ final class ArchiveCommands {
         "Makes this cluster the owner of its archive, so that archiving continues. This is needed"
             + " if the archive was emptied or reset to an older state, if the cluster's disks were"
             + " moved, or if a copy of the cluster has written to the archive.",
-        "Run it only on the original cluster, after all copies have stopped."
+        "Run it on the original cluster. It fails while another cluster is writing the archive."
       })
   static final class Claim extends CtlCommand.Subcommand {
     @Override

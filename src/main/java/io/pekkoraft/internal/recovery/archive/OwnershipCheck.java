@@ -2,6 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import java.time.Duration;
 import java.util.Comparator;
@@ -40,9 +41,10 @@ import java.util.stream.Stream;
  * Segments 43 and 44 appear instead, so the clone does not write. After an ordinary crash of the
  * archiver, no new segment would appear, and the next archiver would continue with segment 43.
  *
- * <p>An operator can override cases 2 to 5 with {@code ctl claim-archive}. The methods whose names
- * start with {@code check} return an objection, which is a message for the operator, or empty if
- * the check passes. An instance is called only from the steps of the {@link Archiver}.
+ * <p>An operator can override cases 2 to 4 with {@code ctl claim-archive}. Case 5 has no override,
+ * so that a claim on a clone cannot take the archive from the running original. The methods whose
+ * names start with {@code check} return an objection, which is a message for the operator, or empty
+ * if the check passes. An instance is called only from the steps of the {@link Archiver}.
  */
 final class OwnershipCheck {
   /**
@@ -186,9 +188,11 @@ final class OwnershipCheck {
    */
   Optional<ArchiveGeneration> tryBeginGeneration(
       Evidence evidence, boolean isOverridden, boolean isUrgent) {
-    catalogToContinue(evidence, isOverridden);
     var end = evidence.end();
-    if (!isOverridden && !hasNoOtherArchiver(end.catalog(), evidence.reports(), isUrgent)) {
+    // Watch even while another check fails, so that a later claim does not have to wait.
+    var isQuiet = watch(end.catalog(), evidence.reports());
+    catalogToContinue(evidence, isOverridden);
+    if (!isQuiet && !mayBeginEarly(isOverridden, isUrgent)) {
       return Optional.empty();
     }
     if (end.lastGeneration() == 0) {
@@ -373,16 +377,13 @@ final class OwnershipCheck {
   }
 
   /**
-   * Returns true if no other cluster appears to be writing to the archive (case 5 in the class
-   * comment). Returns false while this node is still watching for new segments, and throws if new
-   * segments keep appearing. If {@code isUrgent} is true and no new segment has appeared so far,
-   * the method returns true without further waiting.
+   * Records the newest segment, and returns true if no other cluster appears to be writing to the
+   * archive (case 5 in the class comment).
    *
    * <p>A clone of an idle cluster that has the same node names and paths passes all other checks.
    * It can only be detected by the fact that the original cluster is still uploading segments.
    */
-  private boolean hasNoOtherArchiver(
-      Optional<ArchiveCatalog> found, List<ArchiveReport> reports, boolean isUrgent) {
+  private boolean watch(Optional<ArchiveCatalog> found, List<ArchiveReport> reports) {
     var newest = found.map(ArchiveCatalog::segmentId);
     var archiverId = newest.map(it -> it.generation().archiverId());
     if (newest.isEmpty() || reports.stream().anyMatch(it -> it.archiverId().equals(archiverId))) {
@@ -396,15 +397,26 @@ final class OwnershipCheck {
       watched = newest;
       watchedSinceNanos = nanoTime.getAsLong();
     }
-    if (nanoTime.getAsLong() - watchedSinceNanos >= quietTime.toNanos()) {
-      return true;
-    } else if (advances > 1) {
-      // Refuse only from the second new segment on. An archiver of this cluster that has just been
-      // replaced may still finish one upload.
+    return nanoTime.getAsLong() - watchedSinceNanos >= quietTime.toNanos();
+  }
+
+  /**
+   * Returns true if an urgent upload may begin although the archive has not been quiet for long
+   * enough. Throws if new segments keep appearing, or if an operator waits for a claim.
+   */
+  private boolean mayBeginEarly(boolean isOverridden, boolean isUrgent) {
+    // Refuse only from the second new segment on. An archiver of this cluster that has just been
+    // replaced may still finish one upload.
+    if (advances > 1) {
       throw archive.refused(
           "is being written by another cluster, which runs on a copy of this cluster's disks or on"
               + " their originals."
               + ADVICE);
+    } else if (isOverridden) {
+      throw archive.refused(
+          "can be claimed only when no other cluster has written to it for "
+              + SettingsReader.text(quietTime)
+              + ". Repeat `pekko-raft ctl claim-archive` after that time.");
     }
     return isUrgent && advances == 0;
   }

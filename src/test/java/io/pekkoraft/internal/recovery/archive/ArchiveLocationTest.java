@@ -381,6 +381,24 @@ class ArchiveLocationTest extends ArchiveFixture {
     assertThat(store.named("claims/")).isEqualTo(markers);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/data", "/staging"})
+  @DisplayName("a claim on a copy does not take the archive while the original is writing it")
+  void claimBesideOriginal(String path) {
+    writeAndArchive();
+    var copy = cluster.copyAt(path);
+    var markers = store.named("claims/");
+    for (var round = 0; round < 12; round++) {
+      cluster.step(Duration.ofMillis(500));
+      copy.archiver().archiver.overrideOwnershipCheck();
+      copy.step(Duration.ofMillis(500));
+    }
+
+    assertThat(store.named("claims/")).isEqualTo(markers);
+    assertThat(copy.archiver().status().problem().orElse("")).contains("is being written by");
+    assertThat(eventsAt(writeAndArchive())).isEqualTo(2);
+  }
+
   @Test
   @DisplayName(
       "after an identical copy has written, the original notices, and no restore mixes them")
