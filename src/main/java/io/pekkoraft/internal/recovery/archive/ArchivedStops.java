@@ -40,8 +40,8 @@ import java.util.stream.LongStream;
  * {@code promoted} in place if it finds the ".shared" object, because the second command may have
  * succeeded.
  *
- * <p>The setting {@code archive.final-segment = off} makes a node ignore stops and promotions. An
- * operator uses it to reopen a closed node whose archive is lost.
+ * <p>The setting {@code archive.final-segment = off} reopens a closed node that finds no promotion
+ * when it starts. An operator uses the setting if the archive is lost.
  *
  * <p>An operator may open a closed cluster at the same moment as its standby is promoted, and the
  * two operations must not both succeed. Some S3-compatible servers ignore {@code If-None-Match}, so
@@ -168,8 +168,7 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Records a promotion without requiring a final segment. Each node of the former cluster normally
-   * starts to reject writes as soon as it finds the promotion in the archive. It does not do so if,
-   * for example, it runs with {@code archive.final-segment = off}.
+   * starts to reject writes as soon as it finds the promotion in the archive.
    */
   public void promoteByForce(String standby) {
     createPromotion(newPromotionId(standby));
@@ -211,9 +210,8 @@ public record ArchivedStops(Archive archive) {
         return Standing.VOID;
       } else if (promotion().equals(Optional.of(takeover.promotion()))) {
         // A closed node of the former cluster keeps rejecting writes as long as it finds the
-        // promotion in the archive (unless it runs with archive.final-segment = off). That is true
-        // even if a `ctl open` that lost the race with the promotion has marked the stop as
-        // resumed.
+        // promotion in the archive. That is true even if a `ctl open` that lost the race with the
+        // promotion has marked the stop as resumed.
         return Standing.HOLDS;
       }
       var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();
@@ -379,8 +377,8 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Marks a stop as {@linkplain #resume resumed}, and also records that a closed node has reopened
-   * without checking for a promotion. A closed node reopens in this way if it starts with {@code
-   * archive.final-segment = off}.
+   * without having ruled out a promotion. A closed node reopens in this way if it starts with
+   * {@code archive.final-segment = off}.
    */
   void override(long stop) {
     mark(FOLDER + stop + OVERRIDDEN);

@@ -54,7 +54,8 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * The only exception to the second rule is the setting {@code archive.final-segment = off}, with
- * which an operator opens a node whose archive is lost.
+ * which an operator opens a node whose archive is lost. The setting never overrules a promotion
+ * that the node can read in its archive.
  *
  * <p>If {@code ctl open} and a planned promotion run at the same time, at most one of them takes
  * effect. Each first writes its own object to the archive, and then looks for the object of the
@@ -120,7 +121,7 @@ public final class DurableWriteGate {
      * has been revoked.
      */
     PROMOTION_REVOKED,
-    /** The node has started with the setting {@code archive.final-segment = off}. */
+    /** The node has started with {@code archive.final-segment = off}, and found no promotion. */
     OVERRIDDEN
   }
 
@@ -181,6 +182,9 @@ public final class DurableWriteGate {
 
   private Mark mark;
 
+  /** True until the first {@link #check} of a closed node that the setting may open. */
+  private boolean isOverridePending;
+
   /** True if {@link #mark} has changed since it was last written to disk successfully. */
   private boolean isUnsaved;
 
@@ -200,7 +204,7 @@ public final class DurableWriteGate {
    * Opens or closes {@code gate} according to the saved mark.
    *
    * @param isEnabled the value of the setting {@code archive.final-segment}. If false, a closed
-   *     node is opened
+   *     node is opened, unless the first {@link #check} finds a promotion
    * @param storage a function that stores a mark durably
    */
   DurableWriteGate(
@@ -210,14 +214,31 @@ public final class DurableWriteGate {
     this.isEnabled = isEnabled;
     this.storage = storage;
     this.mark = saved;
-    if (!isEnabled && state() != State.OPEN) {
+    this.isOverridePending = !isEnabled && state() != State.OPEN;
+    if (!hasArchive) {
+      overrideUnless(() -> false);
+    }
+    updateGate();
+  }
+
+  private void overrideUnless(BooleanSupplier isPromoted) {
+    var opens = isOverridePending && !isPromoted.getAsBoolean();
+    isOverridePending = false;
+    if (opens) {
       LOG.warn(
           "This node was closed for writes, and opens because pekko-raft.archive.final-segment is"
               + " off. A standby that is promoted from its archive will be missing the writes that"
               + " the cluster accepts from now on.");
-      on(Event.OVERRIDDEN, saved.withOverridden(saved.stop().or(saved::overridden)));
+      on(Event.OVERRIDDEN, mark.withOverridden(mark.stop().or(mark::overridden)));
     }
-    updateGate();
+  }
+
+  private static boolean showsPromotion(ArchivedStops archived) {
+    try {
+      return archived.promotion().isPresent();
+    } catch (BackupException | UncheckedIOException unreadable) {
+      return false; // The setting exists for a lost archive.
+    }
   }
 
   /**
@@ -309,14 +330,13 @@ public final class DurableWriteGate {
   }
 
   private void follow(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
+    overrideUnless(() -> showsPromotion(archived));
     if (mark.overridden().filter(archived::has).isPresent()) {
       archived.override(mark.overridden().get().number());
       mark = mark.withOverridden(Optional.empty());
       isUnsaved = true;
     }
-    if (isEnabled) {
-      followPromotion(archived, hasUsedArchive);
-    }
+    followPromotion(archived, hasUsedArchive);
     if (state() == State.CLOSED) {
       followStop(archived, mark.stop().orElseThrow());
     }

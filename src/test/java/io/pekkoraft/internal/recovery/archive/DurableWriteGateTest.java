@@ -183,7 +183,9 @@ class DurableWriteGateTest {
   }
 
   @Test
-  @DisplayName("the setting opens a node at once, which voids the final segment as soon as it can")
+  @DisplayName(
+      "the setting opens a node whose archive is unreachable, and voids the final segment as soon"
+          + " as it can")
   void overridden() {
     close();
     cutOffArchive();
@@ -195,6 +197,46 @@ class DurableWriteGateTest {
     connectArchive();
     assertThat(node.isOpenAfterCheck()).isTrue();
     assertThat(stops.finalSegment()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the setting does not open a node whose archive shows that a standby was promoted")
+  void overriddenAfterPromotion() {
+    var end = close();
+    stops.promote(end, "standby");
+
+    node.restart(Optional.of(store), false);
+    assertThat(node.isOpen()).as("before it has read the archive").isFalse();
+    assertThat(node.isOpenAfterCheck()).isFalse();
+    cutOffArchive();
+    assertThat(node.isOpenAfterCheck()).as("in a later outage of the archive").isFalse();
+    connectArchive();
+    assertThat(stops.finalSegment()).contains(end);
+
+    node.restart(Optional.of(new MemoryStore()), false);
+    assertThat(node.isOpenAfterCheck()).as("as a copy with its own location").isTrue();
+  }
+
+  @Test
+  @DisplayName("a promotion closes a node on which the setting was left off")
+  void settingLeftOff() {
+    close();
+    node.restart(Optional.of(store), false);
+    assertThat(node.isOpenAfterCheck()).isTrue();
+
+    stops.promoteByForce("standby");
+
+    assertThat(node.isOpenAfterCheck()).isFalse();
+  }
+
+  @Test
+  @DisplayName("the setting opens a node without an archive")
+  void overriddenWithoutArchive() {
+    close();
+
+    node.restart(Optional.empty(), false);
+
+    assertThat(node.isOpen()).isTrue();
   }
 
   @Test
