@@ -3,6 +3,7 @@ package io.pekkoraft.lock;
 import static java.util.Objects.requireNonNull;
 
 import com.typesafe.config.Config;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,9 +23,9 @@ import org.apache.pekko.coordination.lease.javadsl.Lease;
  * it, call {@link #init} on each node, and set {@code pekko.cluster.sharding.use-lease =
  * "pekko-raft.lease"}. This class is thread-safe.
  *
- * <p>Do not use a lease for a Cluster Singleton, because the singleton's proxies can stop
- * delivering messages after the lease is lost. Let the singleton use {@link Locks#withLock}
- * instead.
+ * <p>{@link #init} rejects a configuration in which Cluster Singletons use this lease, because
+ * their proxies can stop delivering messages after the lease is lost. Let a singleton use {@link
+ * Locks#withLock} instead.
  *
  * <p>A lease is implemented as the lock with the same name, and the setting {@code
  * heartbeat-timeout} is the lock's time to live. The lease normally survives an election in the
@@ -75,7 +76,8 @@ public final class RaftLease extends Lease {
    * Makes the leases of an actor system use {@code locks}. The leases cannot be acquired until this
    * method has been called.
    *
-   * @throws IllegalArgumentException if the split brain resolver is configured to use this class
+   * @throws IllegalArgumentException if the split brain resolver or Cluster Singleton is configured
+   *     to use this class
    * @throws IllegalStateException if this method has already been called for the actor system with
    *     a different {@link Locks} instance
    */
@@ -83,6 +85,7 @@ public final class RaftLease extends Lease {
     requireNonNull(system, "system must not be null");
     requireNonNull(locks, "locks must not be null");
     refuseLeaseMajority(system.settings().config());
+    refuseSingletons(system.settings().config());
     var earlier = LOCKS.apply(system).locks().compareAndExchange(null, locks);
     if (earlier != null && earlier != locks) {
       throw new IllegalStateException(
@@ -96,10 +99,7 @@ public final class RaftLease extends Lease {
         || !config.getString(RESOLVER + "active-strategy").equals("lease-majority")) {
       return;
     }
-    var section = config.getString(RESOLVER + "lease-majority.lease-implementation");
-    if (!section.isEmpty()
-        && config.hasPath(section + ".lease-class")
-        && config.getString(section + ".lease-class").equals(RaftLease.class.getName())) {
+    if (isSelectedBy(config, RESOLVER + "lease-majority.lease-implementation")) {
       throw new IllegalArgumentException(
           "The split brain resolver's strategy lease-majority can't use RaftLease: the lease must"
               + " be stored outside the cluster, because a network partition of the cluster also"
@@ -109,6 +109,28 @@ public final class RaftLease extends Lease {
               + RESOLVER
               + "active-strategy.");
     }
+  }
+
+  private static void refuseSingletons(Config config) {
+    for (var section : List.of("singleton", "sharding.coordinator-singleton")) {
+      var key = "pekko.cluster." + section + ".use-lease";
+      if (isSelectedBy(config, key)) {
+        throw new IllegalArgumentException(
+            "A Cluster Singleton can't use RaftLease: Pekko releases the lease before it stops the"
+                + " singleton, and proxies and shard regions can hang after the lease is lost."
+                + " Remove "
+                + key
+                + ", and let the singleton do its work inside Locks.withLock. Shards can keep"
+                + " pekko.cluster.sharding.use-lease.");
+      }
+    }
+  }
+
+  private static boolean isSelectedBy(Config config, String key) {
+    var section = config.hasPath(key) ? config.getString(key) : "";
+    return !section.isEmpty()
+        && config.hasPath(section + ".lease-class")
+        && config.getString(section + ".lease-class").equals(RaftLease.class.getName());
   }
 
   @Override

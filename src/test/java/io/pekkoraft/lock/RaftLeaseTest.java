@@ -27,15 +27,20 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
+import org.apache.pekko.cluster.typed.ClusterSingletonSettings;
 import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.cluster.typed.Leave;
 import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.coordination.lease.LeaseUsageSettings;
 import org.apache.pekko.coordination.lease.javadsl.Lease;
 import org.apache.pekko.coordination.lease.javadsl.LeaseProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import scala.concurrent.duration.FiniteDuration;
 
 /**
  * Tests {@link RaftLease}, the implementation of Pekko's lease API, on real actor systems. The
@@ -52,7 +57,6 @@ class RaftLeaseTest {
       pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
       pekko.cluster {
         jmx.enabled = off
-        singleton { use-lease = "pekko-raft.lease", lease-retry-interval = 100ms }
         sharding { use-lease = "pekko-raft.lease", lease-retry-interval = 100ms }
       }
       """;
@@ -86,6 +90,12 @@ class RaftLeaseTest {
     return system;
   }
 
+  private static void startSingleton(ActorSystem<?> system, Behavior<String> behavior) {
+    var lease = new LeaseUsageSettings("pekko-raft.lease", FiniteDuration.apply(100, "ms"));
+    var settings = ClusterSingletonSettings.create(system).withLeaseSettings(lease);
+    ClusterSingleton.get(system).init(SingletonActor.of(behavior, "job").withSettings(settings));
+  }
+
   private static Lease lease(ActorSystem<?> system, String name, String owner) {
     return LeaseProvider.get(Adapter.toClassic(system)).getLease(name, "pekko-raft.lease", owner);
   }
@@ -113,10 +123,10 @@ class RaftLeaseTest {
     var events = kit.createTestProbe(String.class);
     var secondLocks = Locks.start(kit.system(), group);
     var first = clusterOfItsOwn(Locks.start(kit.system(), group));
-    ClusterSingleton.get(first).init(SingletonActor.of(reporting("first", events), "job"));
+    startSingleton(first, reporting("first", events));
     events.expectMessage(PATIENCE, "first starts");
     var second = clusterOfItsOwn(secondLocks);
-    ClusterSingleton.get(second).init(SingletonActor.of(reporting("second", events), "job"));
+    startSingleton(second, reporting("second", events));
     var key = EntityTypeKey.create(String.class, "entity");
     ClusterSharding.get(second).init(Entity.of(key, context -> reporting("entity", events)));
     ClusterSharding.get(second).entityRefFor(key, "1").tell("start");
@@ -184,5 +194,17 @@ class RaftLeaseTest {
         .withMessageContaining("Use the downing");
     assertThatThrownBy(() -> lease(system, "shop-pekko-sbr", "me"))
         .hasStackTraceContaining("Use the downing");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"singleton", "sharding.coordinator-singleton"})
+  @DisplayName("a lease for all singletons or for the shard coordinator is refused")
+  void singletonLease(String section) {
+    var key = "pekko.cluster." + section + ".use-lease";
+    var system = system(key + " = pekko-raft.lease");
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> RaftLease.init(system, Locks.start(kit.system(), group)))
+        .withMessageContainingAll("Remove " + key, "withLock");
   }
 }
