@@ -3,6 +3,8 @@ package io.pekkoraft.javadsl;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -16,6 +18,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * }</pre>
  */
 public final class RaftSettings {
+  /** The keys that each group reads for itself. All other keys apply to the whole actor system. */
+  private static final Pattern OF_GROUP =
+      Pattern.compile(
+          "(client|election-timeout|heartbeat-interval|leadership|notifications|proposals|reads"
+              + "|snapshots|wal|limits-for-tests)(\\..+)?");
+
   private final PeerSettings values;
 
   private RaftSettings(PeerSettings values) {
@@ -37,12 +45,40 @@ public final class RaftSettings {
    * Reads the settings of an actor system, and overrides some of them.
    *
    * @param overrides the settings to override, with keys that omit the prefix {@code pekko-raft}
-   * @throws IllegalArgumentException if a key is unknown or a value is out of range; the message
-   *     names the setting
+   * @throws IllegalArgumentException if a key is unknown, a value is out of range, or an override
+   *     changes a setting of the whole actor system, such as {@code placement.replicas}; the
+   *     message names the setting
    * @throws ConfigException if a value has the wrong type
    */
   public static RaftSettings create(ActorSystem<?> system, Config overrides) {
-    return new RaftSettings(PeerSettings.create(system, overrides));
+    var values = PeerSettings.create(system, overrides);
+    refuseSettingsOfNode(overrides, system.settings().config().getConfig("pekko-raft"));
+    return new RaftSettings(values);
+  }
+
+  private static void refuseSettingsOfNode(Config overrides, Config ofNode) {
+    var changed =
+        overrides.entrySet().stream()
+            .map(Map.Entry::getKey)
+            .filter(key -> !OF_GROUP.matcher(key).matches())
+            .filter(key ->
+                !ofNode.hasPath(key) || !ofNode.getValue(key).equals(overrides.getValue(key)))
+            .sorted()
+            .toList();
+    if (!changed.isEmpty()) {
+      throw new IllegalArgumentException(
+          "The settings "
+              + changed
+              + " apply to the whole actor system, so one group can't override them. Remove them"
+              + " from the group's settings, and set them in application.conf if all groups should"
+              + " have them."
+              + (changed.contains("data-dir")
+                  ? " If the group has run with this data-dir, only its snapshots are stored"
+                      + " there. To keep them, replace the override with snapshots.dir = \""
+                      + overrides.getString("data-dir")
+                      + "/snapshots\"."
+                  : ""));
+    }
   }
 
   /**
