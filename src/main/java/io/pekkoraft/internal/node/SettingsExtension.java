@@ -32,6 +32,7 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
     var config = system.settings().config();
     IgnoredIncludes.refuse(config, system.dynamicAccess().classLoader());
     UnknownSettingsCheck.refuse(config);
+    LocalJournalCheck.run(config);
     if (IncludedConfigs.hasCluster(config)) {
       RejoinGuard.run(system);
     }
