@@ -6,6 +6,7 @@ import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
 import io.pekkoraft.internal.core.group.JournalEditor;
 import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
@@ -95,9 +96,9 @@ final class DirectoryRecovery {
   /**
    * The options that let peers vote again although they have lost the end of their log. The indexes
    * of the lost entries are then used again for other entries, which breaks an application that
-   * uses log indexes as fencing tokens, for example. The tool cannot determine whether the
-   * application relies on unique log indexes, so the operator must accept the reuse explicitly with
-   * {@code --reuse-indexes}.
+   * uses log indexes as fencing tokens, for example. The tool rejects the groups that may issue
+   * such tokens, but cannot detect subscribers, so the operator must accept the reuse explicitly
+   * with {@code --reuse-indexes}.
    */
   static final class VoteAgain {
     @Option(
@@ -106,7 +107,7 @@ final class DirectoryRecovery {
         description =
             "Lets peers that have lost the end of their log vote again without being repaired by a"
                 + " leader. The log indexes of the lost entries are then reused, so do not use this"
-                + " option for groups with locks, fencing tokens or subscribers.")
+                + " option for groups with subscribers.")
     private boolean reusesIndexes;
 
     @Option(
@@ -178,6 +179,7 @@ final class DirectoryRecovery {
           "has no incomplete peer" + group.map(" of group "::concat).orElse("") + ".",
           "If the disks of the other nodes are lost permanently, use --new-group.");
     }
+    peers.forEach(peer -> refuseIfIndexesAreTokens(peer, report));
     if (choice.voteAgain == null) {
       throw refusal(
           "has peers that have lost entries. If they simply voted again, the indexes of these"
@@ -195,6 +197,25 @@ final class DirectoryRecovery {
             COPY_FIRST),
         () -> edit(directory, node -> peers.forEach(peer -> skipTerms(node, peer))),
         "The loss is accepted. Start the node.");
+  }
+
+  /**
+   * Rejects a group whose indexes the library keeps increasing, such as a group of locks. A group
+   * with several peers in the directory is exempt, because {@code --new-group} cannot recover it.
+   */
+  private void refuseIfIndexesAreTokens(Peer peer, Report report) {
+    var group = peer.name().group();
+    if (NewStart.hasChosen(peer.recovered().orElseThrow().last().index())
+        && report.peers().stream().filter(it -> it.name().group().equals(group)).count() == 1) {
+      throw refusal(
+          "has lost entries of group "
+              + group
+              + ", whose log indexes may serve as fencing tokens and must not be used twice.",
+          Files.isDirectory(directory.resolve("placement"))
+              ? "Start all nodes that have their data, and run `pekko-raft recover` without --data."
+                  + " For a plain group, restore a backup."
+              : "Use --new-group on one node, which continues at higher indexes.");
+    }
   }
 
   private static void skipTerms(OfflineNode node, Peer peer) {

@@ -12,12 +12,14 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.lock.Locks;
 import io.pekkoraft.tool.demo.KeyValue;
 import io.pekkoraft.tool.demo.KeyValue.Put;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.DisplayName;
@@ -53,6 +55,10 @@ class AcceptLossTest {
   }
 
   private void startAndAwaitReport() {
+    startAndAwaitReport(AcceptLossTest::spawn);
+  }
+
+  private void startAndAwaitReport(Consumer<ActorTestKit> spawn) {
     var kit = startNode();
     try {
       var events = kit.<RaftEvent.DataLost>createTestProbe();
@@ -60,7 +66,7 @@ class AcceptLossTest {
           .classicSystem()
           .eventStream()
           .subscribe(Adapter.toClassic(events.getRef()), RaftEvent.DataLost.class);
-      spawn(kit);
+      spawn.accept(kit);
       assertThat(events.receiveMessage(TIMEOUT).description()).contains("pekko-raft recover");
     } finally {
       kit.shutdownTestKit();
@@ -115,6 +121,33 @@ class AcceptLossTest {
 
     assertThat(startAndPut("later-key")).isGreaterThan(lost + 1_000_000);
     verify().exits(ExitCode.OK);
+  }
+
+  @Test
+  @DisplayName("a group of locks can't reuse its indexes, because they are its fencing tokens")
+  void fencingTokens() throws Exception {
+    startAndAcquire("lost-lock");
+    CutJournal.at("lost-lock", data);
+    startAndAwaitReport(AcceptLossTest::spawnLocks);
+
+    assertThat(recover("--reuse-indexes", "--yes").exits(ExitCode.FAILED).err())
+        .contains("fencing tokens", "Nothing was changed", "--new-group");
+
+    recover("--new-group", "--yes").exits(ExitCode.OK);
+  }
+
+  private static RaftGroup spawnLocks(ActorTestKit kit) {
+    return RaftGroup.spawn(kit.system(), "locks", PeerId.setOf("p1"), Locks::stateMachine);
+  }
+
+  private void startAndAcquire(String name) throws Exception {
+    var kit = startNode();
+    try {
+      var lock = await(Locks.start(kit.system(), spawnLocks(kit)).acquire(name));
+      await(lock.release());
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 
   @Test

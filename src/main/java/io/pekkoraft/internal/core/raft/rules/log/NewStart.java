@@ -113,6 +113,11 @@ public final class NewStart {
         : Optional.empty();
   }
 
+  /** Returns true if a group with this index has started at a number that this class has chosen. */
+  public static boolean hasChosen(LogIndex index) {
+    return index.value() >= GAP_WITHOUT_CLOCK;
+  }
+
   private static long numberAt(long millis) {
     return (millis - EPOCH_MILLIS) * NUMBERS_PER_MILLI;
   }
