@@ -100,8 +100,24 @@ public final class DataDirCheck {
         return refuseAsCopy(dataDir, other);
       }
     }
+    // Two nodes with one name would be drained together, and each would count as the replacement
+    // of the other when that node restarts.
+    var namesake =
+        directory.others().stream()
+            .filter(other -> !self.open() && savedAddress.isEmpty())
+            .filter(other ->
+                other.table().equals(self.table()) || other.table().hasSameId(self.table()))
+            .filter(
+                other -> other.dataDir().filter(it -> it.node().equals(dataDir.node())).isPresent())
+            .findFirst();
     if (table.isEmpty()) {
-      return new Decision.Wait("The placement of the groups is not known yet.");
+      return namesake.isPresent()
+          ? new Decision.Refuse(nameInUse(dataDir, namesake.get()))
+          : new Decision.Wait("The placement of the groups is not known yet.");
+    }
+    if (namesake.filter(NodeReport::open).isPresent()) {
+      return new Decision.Wait(
+          nameInUse(dataDir, namesake.get()) + " To replace that node instead, stop it.");
     }
     var hasWitness =
         directory.sharingTable().size() > 1
@@ -111,6 +127,14 @@ public final class DataDirCheck {
             || hasSearched && hasWitness && !directory.isReachedByOthers(dataDir.id())
         ? new Decision.Open()
         : waitForWitness(dataDir, savedAddress.get());
+  }
+
+  private static String nameInUse(DataDir dataDir, NodeReport other) {
+    return "The node at "
+        + other.address()
+        + " also has the name "
+        + dataDir.node()
+        + ". Give each node its own pekko-raft.placement.node-name.";
   }
 
   private static Decision waitForWitness(DataDir dataDir, String savedAddress) {

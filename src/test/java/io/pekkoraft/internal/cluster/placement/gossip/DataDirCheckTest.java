@@ -98,4 +98,32 @@ class DataDirCheckTest {
                 Optional.empty()))
         .isInstanceOf(Decision.Open.class);
   }
+
+  @Test
+  @DisplayName("a new data directory waits while a running node has the same name")
+  void nameInUse() {
+    var namesake = node(9).named("n1").closed();
+
+    assertThat(decide(namesake.seeing(node(1), node(2))))
+        .isInstanceOfSatisfying(
+            Decision.Wait.class,
+            wait -> assertThat(wait.reason()).contains("n1", "pekko-raft.placement.node-name"));
+    assertThat(decide(namesake.seeing(node(2))))
+        .as("as the replacement of a stopped node")
+        .isInstanceOf(Decision.Open.class);
+    assertThat(decide(node(2).named("n1").closed().seeing(node(1))))
+        .as("with a directory that the cluster already uses")
+        .isInstanceOf(Decision.Open.class);
+  }
+
+  @Test
+  @DisplayName("nodes with the same name do not found a cluster")
+  void sameNamesAtFirstStart() {
+    var nodes = node(2).named("n1").withoutTable().seeing(node(1).withoutTable());
+
+    assertThat(
+            DataDirCheck.decide(
+                nodes, Optional.empty(), Duration.ZERO, any -> true, Optional.empty()))
+        .isInstanceOf(Decision.Refuse.class);
+  }
 }

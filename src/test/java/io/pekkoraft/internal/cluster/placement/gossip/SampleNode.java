@@ -26,6 +26,7 @@ import org.apache.pekko.actor.Address;
 public final class SampleNode {
   private final int number;
   private int dataDirNumber;
+  private String name;
   private FormatVersions formats = new FormatVersions(2, 2);
   private boolean isOpen = true;
   private TableSummary table = new TableSummary(SamplePlacement.TABLE_ID, 1, 3);
@@ -36,6 +37,7 @@ public final class SampleNode {
   private SampleNode(int number) {
     this.number = number;
     this.dataDirNumber = number;
+    this.name = "n" + number;
   }
 
   public static SampleNode node(int number) {
@@ -44,6 +46,11 @@ public final class SampleNode {
 
   public SampleNode withDataDir(int other) {
     dataDirNumber = other;
+    return this;
+  }
+
+  public SampleNode named(String other) {
+    name = other;
     return this;
   }
 
@@ -91,7 +98,7 @@ public final class SampleNode {
     var dataDir =
         new DataDir(
             dataDir(dataDirNumber).id(),
-            "n" + number,
+            name,
             "",
             100,
             address(number).toString(),
@@ -106,7 +113,7 @@ public final class SampleNode {
         ledGroups,
         presentDataDirs,
         new ClusterMembership(number, members),
-        new NodeReport.Label("n" + number, Optional.of("1.0.0"), Optional.empty()),
+        new NodeReport.Label(name, Optional.of("1.0.0"), Optional.empty()),
         new TreeSet<>());
   }
 
