@@ -80,7 +80,6 @@ public interface PeerNetwork {
     return OptionalInt.of(FormatVersions.SUPPORTED.newest());
   }
 
-  /** Returns the same object on each call. */
   default NodeUpgrade upgrade() {
     return NodeUpgrade.OF_NEW_NODES;
   }
