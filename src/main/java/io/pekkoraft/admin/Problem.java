@@ -184,6 +184,11 @@ public record Problem(
      * the actor.
      */
     LEADER_ACTOR_FAILING(Severity.WARNING),
+    /**
+     * A handler has changed the state in place since the peer started. The text of the problem
+     * names the field.
+     */
+    STATE_MUTATED(Severity.WARNING),
     PREPARING_TO_STOP(Severity.NOTICE),
 
     // Problems of a leader.
@@ -202,9 +207,9 @@ public record Problem(
     /** The leader accepts no commands while it transfers leadership. */
     TRANSFERRING_LEADERSHIP(Severity.ERROR),
     /**
-     * A state machine has started a timer to run a command later, and that command has failed
-     * within the last day. No timer of the same name has fired successfully since. The text of the
-     * problem names the timer.
+     * A state machine has started a timer to run a command later, and that command has failed. No
+     * command has started or canceled a timer of the same name since. The text of the problem names
+     * the timer.
      */
     TIMER_FAILED(Severity.WARNING),
     /**
