@@ -94,6 +94,10 @@ final class PeerDiscovery implements NodeService {
         : Optional.empty();
   }
 
+  boolean contains(String group) {
+    return groups.contains(group);
+  }
+
   void add(String group) {
     if (groups.add(group)) {
       rotation.add(new Turn(group, 0, node.systemClock().nanoTime()));
