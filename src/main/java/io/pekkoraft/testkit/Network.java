@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -39,6 +41,7 @@ public final class Network {
   private final Set<PeerId> peers;
   private final Set<PeerId> isolated = new TreeSet<>();
   private final Map<PeerId, Endpoint> endpoints = new TreeMap<>();
+  private final SimulatedReleases releases = new SimulatedReleases();
   private final Set<Link> cutLinks = new TreeSet<>();
   private final Map<Link, Long> extraLatencyNanos = new TreeMap<>();
 
@@ -342,6 +345,10 @@ public final class Network {
     return !cutLinks.contains(new Link(one, other)) && !cutLinks.contains(new Link(other, one));
   }
 
+  SimulatedReleases releases() {
+    return releases;
+  }
+
   // Message delivery.
 
   /**
@@ -365,6 +372,16 @@ public final class Network {
       @Override
       public void send(PeerId to, PeerEnvelope envelope) {
         Network.this.send(node, to, envelope);
+      }
+
+      @Override
+      public OptionalInt supportedFormat(PeerId peer) {
+        return OptionalInt.of(releases.supportedBy(peer));
+      }
+
+      @Override
+      public NodeUpgrade upgrade() {
+        return releases.of(node.peer());
       }
     };
   }
