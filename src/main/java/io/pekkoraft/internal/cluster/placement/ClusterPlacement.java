@@ -11,7 +11,6 @@ import io.pekkoraft.internal.cluster.placement.cluster.SeedNodes;
 import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.cluster.placement.gossip.NodeReport;
-import io.pekkoraft.internal.cluster.placement.node.DurableStorage;
 import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
 import io.pekkoraft.internal.cluster.placement.node.OwnDataDir;
 import io.pekkoraft.internal.cluster.placement.node.PlacementActor;
@@ -129,9 +128,6 @@ public final class ClusterPlacement implements Placement {
 
   private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup setup) {
     SeedNodes.requireOtherSeedNode(system, setup.replicas());
-    if (Placement.hasDataDir(system)) {
-      DurableStorage.require(system.settings().config(), system.address().getHost().orElseThrow());
-    }
     return PekkoCluster.of(system, configOf(system).getString("placement.role"));
   }
 

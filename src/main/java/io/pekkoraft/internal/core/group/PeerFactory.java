@@ -224,7 +224,7 @@ public final class PeerFactory {
     }
     var persistence =
         PeerStorage.persistenceOf(group, id, settings)
-            .factory(journalLoss, environment.network().upgrade());
+            .factory(journalLoss, environment.network().upgrade(), PeerPersistence.Guard.NONE);
     return create(system, group, id, founders, machine, settings, environment, persistence);
   }
 

@@ -671,5 +671,15 @@ public final class PeerRegistry implements Extension, LocalPeers {
     public boolean isMoving(PeerId peer) {
       return node().filter(localNode -> localNode.isMoving(group, peer)).isPresent();
     }
+
+    @Override
+    public boolean mayHaveUnlistedMembers() {
+      return node().filter(localNode -> localNode.mayHaveUnlistedMembers(group)).isPresent();
+    }
+
+    @Override
+    public Set<PeerId> knownPeers() {
+      return node().<Set<PeerId>>map(localNode -> localNode.peersOf(group)).orElse(Set.of());
+    }
   }
 }

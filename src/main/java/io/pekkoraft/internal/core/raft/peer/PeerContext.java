@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.peer;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
@@ -68,6 +69,11 @@ public final class PeerContext {
    */
   public Configuration founders() {
     return setup.founders();
+  }
+
+  /** See {@link io.pekkoraft.internal.core.raft.protocol.PeerNetwork#deletedGroup}. */
+  public GroupId deletedGroup() {
+    return setup.environment().network().deletedGroup();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.pekko.JournalReplay;
 import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
@@ -72,6 +73,19 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     ActorRef<Command> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
   }
 
+  /**
+   * Compares the peer's journal with its other data. The persistence actor calls the guard before
+   * it informs the peer, and fails if the guard throws.
+   */
+  public interface Guard {
+    Guard NONE = new Guard() {};
+
+    default void recovered(SelfMessage.Recovered journal) {}
+
+    /** Called when the peer's membership in {@code group} has become durable. */
+    default void joined(GroupId group) {}
+  }
+
   /** A request from the peer to its persistence actor. */
   public sealed interface Command {}
 
@@ -140,19 +154,19 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    *     detected no loss. The supplier is called after the replay
    */
   public Factory factory(LongSupplier journalLoss) {
-    return factory(journalLoss, NodeUpgrade.OF_NEW_NODES);
+    return factory(journalLoss, NodeUpgrade.OF_NEW_NODES, Guard.NONE);
   }
 
   /**
    * Like {@link #factory(LongSupplier)}, but each write waits until the data directory is marked
-   * with the format version that the write needs.
+   * with the format version that the write needs, and a guard checks the peer's other data.
    */
-  public Factory factory(LongSupplier journalLoss, NodeUpgrade upgrade) {
+  public Factory factory(LongSupplier journalLoss, NodeUpgrade upgrade, Guard guard) {
     return (peer, replyTo, dispatcher) -> {
       var props =
           Props.create(
                   PersistentPersistence.class,
-                  () -> new PersistentPersistence(replyTo, journalLoss, upgrade))
+                  () -> new PersistentPersistence(replyTo, journalLoss, upgrade, guard))
               .withDispatcher(dispatcher);
       return Adapter.toTyped(Adapter.actorOf(peer, props, "persistence"));
     };
@@ -168,6 +182,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     private final ActorRef<SelfMessage> peer;
     private final LongSupplier journalLoss;
     private final NodeUpgrade upgrade;
+    private final Guard guard;
     private final RecoveredState state = new RecoveredState();
     private final RetainedLog retained = new RetainedLog(keepBytes);
     private Retain needed = Retain.ALL;
@@ -175,7 +190,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     private int unconfirmedEvents;
 
     private PersistentPersistence(
-        ActorRef<SelfMessage> peer, LongSupplier journalLoss, NodeUpgrade upgrade) {
+        ActorRef<SelfMessage> peer, LongSupplier journalLoss, NodeUpgrade upgrade, Guard guard) {
+      this.guard = guard;
       this.journalLoss = journalLoss;
       this.upgrade = upgrade;
       this.peer = peer;
@@ -257,7 +273,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     private void onRecovered() {
       state.skipThrough(lastSequenceNr());
       try {
-        peer.tell(state.toRecovered(journalLoss.getAsLong()));
+        var recovered = state.toRecovered(journalLoss.getAsLong());
+        guard.recovered(recovered);
+        peer.tell(recovered);
       } catch (RuntimeException e) {
         fail(e);
       }
@@ -349,6 +367,15 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
 
     private void onStored(Write write) {
+      if (!write.events().isEmpty()
+          && write.events().getLast() instanceof PeerEvent.GroupJoined joined) {
+        try {
+          guard.joined(joined.group());
+        } catch (RuntimeException e) {
+          fail(e);
+          return;
+        }
+      }
       peer.tell(new Stored(write.lastEventNumber()));
       if (write.events().stream().anyMatch(PeerEvent.Compacted.class::isInstance)) {
         deleteUnneeded();

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -85,6 +86,19 @@ public interface PeerNetwork {
   }
 
   /**
+   * Returns true if the group may have members that this peer's configuration does not list,
+   * because the peer's node accepts newcomers.
+   */
+  default boolean mayHaveUnlistedMembers() {
+    return false;
+  }
+
+  /** Returns the peers of groups with this name whose nodes are known, including this peer. */
+  default Set<PeerId> knownPeers() {
+    return Set.of();
+  }
+
+  /**
    * Returns a view of this network that may drop messages: {@code filter} is called with each
    * message and returns whether to send it.
    */
@@ -133,6 +147,16 @@ public interface PeerNetwork {
       @Override
       public boolean isMoving(PeerId peer) {
         return network.isMoving(peer);
+      }
+
+      @Override
+      public boolean mayHaveUnlistedMembers() {
+        return network.mayHaveUnlistedMembers();
+      }
+
+      @Override
+      public Set<PeerId> knownPeers() {
+        return network.knownPeers();
       }
 
       @Override

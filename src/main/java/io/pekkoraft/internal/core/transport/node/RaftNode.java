@@ -381,6 +381,11 @@ public final class RaftNode implements Extension {
     peerDiscovery.add(group);
   }
 
+  /** Returns true if the group has a fixed map of nodes, and this node accepts newcomers. */
+  public boolean mayHaveUnlistedMembers(String group) {
+    return settings.acceptNewcomers();
+  }
+
   /**
    * Starts announcing periodically to all other nodes that a peer runs on this node. A node whose
    * {@link PeerLocator} does not list the peer accepts the announcement only if its setting {@code
