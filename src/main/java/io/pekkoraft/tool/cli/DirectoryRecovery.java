@@ -3,6 +3,8 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.group.JournalEditor;
 import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
@@ -278,6 +280,9 @@ final class DirectoryRecovery {
           // Check again that the target directory does not exist, because the operator may have
           // taken a long time to confirm.
           requireNew(target);
+          var source = FormatMarker.check(directory);
+          FormatMarker.raise(
+              target, source.map(FormatMarker::version).orElse(FormatVersions.SUPPORTED.newest()));
           // Copy the snapshots, which is slow, before writing the logs. If a copy fails, the new
           // directory then contains no group that could start.
           peers.forEach(peer -> peer.copySnapshotTo(target));
