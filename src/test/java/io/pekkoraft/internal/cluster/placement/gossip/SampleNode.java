@@ -29,6 +29,7 @@ public final class SampleNode {
   private String name;
   private FormatVersions formats = new FormatVersions(2, 2);
   private boolean isOpen = true;
+  private boolean hasDataDir = true;
   private TableSummary table = new TableSummary(SamplePlacement.TABLE_ID, 1, 3);
   private final SortedSet<String> ledGroups = new TreeSet<>();
   private final SortedMap<String, Address> presentDataDirs = new TreeMap<>();
@@ -51,6 +52,11 @@ public final class SampleNode {
 
   public SampleNode named(String other) {
     name = other;
+    return this;
+  }
+
+  public SampleNode withoutDataDir() {
+    hasDataDir = false;
     return this;
   }
 
@@ -107,7 +113,7 @@ public final class SampleNode {
         address(number),
         number,
         formats,
-        Optional.of(dataDir),
+        hasDataDir ? Optional.of(dataDir) : Optional.empty(),
         isOpen,
         table,
         ledGroups,
