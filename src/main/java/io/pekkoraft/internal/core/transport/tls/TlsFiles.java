@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.core.transport.tls;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -11,20 +9,17 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.time.Instant;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.openssl.PEMKeyPair;
-import org.bouncycastle.openssl.PEMParser;
-import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 
 /**
  * The paths of the PEM files of a TLS server or client. This record also reads and validates the
@@ -62,11 +57,13 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   record Loaded(SSLContext context, Instant expiry) {}
 
   Loaded load() {
-    var chain = readCertificates(certificate);
-    var authorities = readCertificates(authority);
+    var certificates = PemFile.read(certificate).certificates();
+    var authorities = PemFile.read(authority).certificates();
+    var key = PemFile.read(privateKey).privateKey();
     try {
+      var chain = chainOf(key, certificates);
       var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      keys.init(keyStore(chain), NO_PASSWORD);
+      keys.init(keyStore(key, chain), NO_PASSWORD);
       var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trust.init(trustStore(authorities));
       var context = SSLContext.getInstance("TLS");
@@ -111,10 +108,13 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
 
   private static boolean isPair(PrivateKey key, PublicKey publicKey)
       throws GeneralSecurityException {
+    // An RSA-PSS key signs only with parameters that it may restrict, so compare instead.
+    if (key instanceof RSAKey rsa) {
+      return publicKey instanceof RSAKey other && rsa.getModulus().equals(other.getModulus());
+    }
     var signature =
         Signature.getInstance(
             switch (key.getAlgorithm()) {
-              case "RSA" -> "SHA256withRSA";
               case "EC", "ECDSA" -> "SHA256withECDSA";
               default -> key.getAlgorithm();
             });
@@ -130,7 +130,30 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
     }
   }
 
-  private KeyStore keyStore(List<X509Certificate> chain)
+  /**
+   * Returns the certificate of the key and then its issuers, whatever their order in the file.
+   * While the files are being replaced, the key may already be new and the certificate still old.
+   */
+  private List<X509Certificate> chainOf(PrivateKey key, List<X509Certificate> certificates)
+      throws GeneralSecurityException {
+    for (var own : certificates) {
+      if (isPair(key, own.getPublicKey())) {
+        var chain = new ArrayList<X509Certificate>();
+        for (var next = Optional.of(own); next.isPresent(); ) {
+          chain.add(next.get());
+          next =
+              certificates.stream()
+                  .filter(it -> !chain.contains(it) && hasSigned(it, chain.getLast()))
+                  .findFirst();
+        }
+        return chain;
+      }
+    }
+    throw new IllegalArgumentException(
+        privateKey + " does not belong to " + certificate + ". Replace both files.");
+  }
+
+  private KeyStore keyStore(PrivateKey key, List<X509Certificate> chain)
       throws GeneralSecurityException, IOException {
     var ownCertificate = chain.get(0);
     try {
@@ -144,13 +167,6 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
               + ownCertificate.getNotAfter()
               + ". Replace it, or correct the clock of this machine.",
           e);
-    }
-    var key = readPrivateKey();
-    // Check that the key matches the certificate. While the files are being replaced, one file may
-    // already be new and the other still old.
-    if (!isPair(key, ownCertificate.getPublicKey())) {
-      throw new IllegalArgumentException(
-          privateKey + " does not belong to " + certificate + ". Replace both files.");
     }
     var store = emptyStore();
     store.setKeyEntry("own", key, NO_PASSWORD, chain.toArray(Certificate[]::new));
@@ -171,44 +187,5 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
     var store = KeyStore.getInstance("PKCS12");
     store.load(null, NO_PASSWORD);
     return store;
-  }
-
-  private static List<X509Certificate> readCertificates(Path file) {
-    Collection<? extends Certificate> certificates;
-    try {
-      var bytes = new ByteArrayInputStream(Files.readAllBytes(file));
-      certificates = CertificateFactory.getInstance("X.509").generateCertificates(bytes);
-    } catch (IOException e) {
-      throw new IllegalArgumentException(
-          file + " can't be read. Check the path and the permissions: " + e, e);
-    } catch (CertificateException e) {
-      throw new IllegalArgumentException(
-          file + " is not a valid file of PEM certificates: " + e, e);
-    }
-    if (certificates.isEmpty()) {
-      throw new IllegalArgumentException(file + " is not a valid file of PEM certificates.");
-    }
-    return certificates.stream().map(X509Certificate.class::cast).toList();
-  }
-
-  private PrivateKey readPrivateKey() {
-    try (var parser = new PEMParser(Files.newBufferedReader(privateKey))) {
-      // Skip other PEM blocks, because elliptic curve parameters or certificates may precede the
-      // key.
-      for (var block = parser.readObject(); block != null; block = parser.readObject()) {
-        var content = block instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : block;
-        if (content instanceof PrivateKeyInfo key) {
-          return new JcaPEMKeyConverter().getPrivateKey(key);
-        }
-      }
-    } catch (IOException | RuntimeException e) {
-      // The failure is reported below without this exception, because its message may contain a
-      // part of the private key.
-    }
-    throw new IllegalArgumentException(
-        privateKey
-            + " contains no PEM private key without a password, or can't be read."
-            + " Check the path and the permissions. To remove a password, use"
-            + " openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW.");
   }
 }
