@@ -166,7 +166,7 @@ public final class ViewQuery<R, V> {
    *
    * @param pageToken the {@code nextPageToken} of the earlier page. The token needs no escaping in
    *     a URL, but it is not encrypted: anyone who has it can read the key and the indexed value of
-   *     the next row. If these are confidential, keep the token out of URLs and logs
+   *     the last row of that page. If these are confidential, keep the token out of URLs and logs
    */
   public ViewQuery<R, V> after(String pageToken) {
     return with(parts.fixed(), parts.conditions(), parts.isDescending(), Optional.of(pageToken));

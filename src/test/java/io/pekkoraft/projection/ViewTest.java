@@ -19,9 +19,11 @@ import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.projection.javadsl.ViewTransaction;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -203,6 +205,21 @@ class ViewTest extends ProjectionFixture {
         }
         Collections.reverse(expected);
       }
+    }
+  }
+
+  @Test
+  @DisplayName("a page token does not contain the key of the next row, in either direction")
+  void tokenHidesNextRow() throws Exception {
+    var keys = List.of("ann", "bob", "eve");
+    fill(sums(), 3, (rows, number) -> rows.put(keys.get(number.intValue() - 1), number));
+    var reader = ViewReader.of(system, sums());
+    for (var query : List.of(sums().byKey(), sums().byKey().descending())) {
+      var token = await(reader.page(query, 1)).nextPageToken().orElseThrow();
+      assertThat(new String(Base64.getUrlDecoder().decode(token), StandardCharsets.ISO_8859_1))
+          .doesNotContain("bob");
+      assertThat(await(reader.page(query.after(token), 1)).rows())
+          .containsExactly(new ViewRow<>("bob", 2L));
     }
   }
 

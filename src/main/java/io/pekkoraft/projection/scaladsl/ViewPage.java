@@ -12,14 +12,14 @@ import scala.collection.immutable.Seq;
  * @param rows the rows of the page, in the order of the query
  * @param nextPageToken the token to pass to {@link ViewQuery#after} to read the next page, or
  *     {@code None} on the last page. The token is not encrypted: it contains the key and the
- *     indexed value of the first row of the next page. If these are confidential, keep the token
- *     out of URLs and logs
+ *     indexed value of the last row of this page. If these are confidential, keep the token out of
+ *     URLs and logs
  * @param <R> the type of the rows
  */
 public record ViewPage<R>(Seq<ViewRow<R>> rows, Option<String> nextPageToken) {
   /**
    * Returns a description that contains the rows and states whether there is a next page. The page
-   * token is omitted, because it reveals the key of a row that is not on this page.
+   * token is omitted, because it reveals the key of a row.
    */
   @Override
   public String toString() {

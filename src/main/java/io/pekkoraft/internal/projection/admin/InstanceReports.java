@@ -119,12 +119,13 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
   }
 
   private Problem problemOf(String name) {
-    var keys = reports().map(Report::key).distinct().sorted().toList();
+    // The text omits the keys, which may be application data, because the status needs no token.
+    var keys = reports().map(Report::key).distinct().toList();
     var text =
         "Projection "
             + name
             + " keeps failing in "
-            + (keys.size() == 1 ? "instance " + keys.get(0) : keys.size() + " instances")
+            + (keys.size() == 1 ? "one instance" : keys.size() + " instances")
             + (reports().anyMatch(Report::hasEnded) ? ", and has used up its restarts." : ".");
     return Problem.of(Problem.Kind.PROJECTION_FAILING, text)
         .withNodes(instances.stream().map(OnNode::node).distinct().sorted().toList())

@@ -77,9 +77,7 @@ final class ProjectionProblems {
         "Projection "
             + name
             + " delays deletions and erasures, because "
-            + (keys.size() == 1
-                ? "instance " + keys.get(0) + " is"
-                : keys.size() + " instances are")
+            + (keys.size() == 1 ? "one instance is" : keys.size() + " instances are")
             + (isPaused ? " paused." : " stopped.");
     var advice =
         isPaused

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.rules;
 
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.SliceHandover;
@@ -93,7 +94,7 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
     if (!owner.key().equals(key) && !Feed.without(inSlicesOf(common, sources), owned).isEmpty()) {
       throw refusal(
           "adds an entity type to slices of instance "
-              + owner.key()
+              + PrintableText.line(owner.key())
               + ", so it would get the events of that type out of order. Change the entity types"
               + " and the number of instances in separate deployments, or run `pekko-raft ctl"
               + " rebuild "
@@ -136,6 +137,6 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
 
   private SequenceConflict refusal(String reason) {
     return new SequenceConflict(
-        "Instance " + key + " of projection " + state.name() + " " + reason);
+        "Instance " + PrintableText.line(key) + " of projection " + state.name() + " " + reason);
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.rules;
 
 import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
@@ -173,7 +174,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     return refusal(
         request,
         "would read exactly the same slices as instance "
-            + other.key()
+            + PrintableText.line(other.key())
             + ", but a projection processes each slice only once. If it replaces that instance,"
             + " give it the same key. If it serves a different purpose, give its projection another"
             + " name.");
@@ -183,7 +184,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     return refusal(
         request,
         "may read events that instance "
-            + other.key()
+            + PrintableText.line(other.key())
             + " has read by another query or under another key, so the view would get them twice or"
             + " not at all. Let the instances of a view read either different tags or slice ranges,"
             + " but not a mix of both. To change the queries, give the projection another name, or"
@@ -196,14 +197,19 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     return refusal(
         request,
         "would repeat or miss events that instance "
-            + other.key()
+            + PrintableText.line(other.key())
             + " has read by another kind of query. To move between tags and slices, give the"
             + " projection another name, and let it begin with RaftProjection.withInitialOffset.");
   }
 
   private SequenceConflict refusal(Register request, String reason) {
     return new SequenceConflict(
-        "Instance " + request.key() + " of projection " + state.name() + " " + reason);
+        "Instance "
+            + PrintableText.line(request.key())
+            + " of projection "
+            + state.name()
+            + " "
+            + reason);
   }
 
   /** Writes the instances and offsets in {@code next} that differ from the stored state. */

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.rules;
 
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -201,7 +202,11 @@ final class WaitRules {
             : "has an offset that is not a Sequence offset of this event store";
     var key = position.instance().get();
     return isPaused
-        ? "Instance " + key + " is paused. It " + place + "."
-        : "Instance " + key + " " + place + ". It is behind, or its handler keeps failing.";
+        ? "Instance " + PrintableText.line(key) + " is paused. It " + place + "."
+        : "Instance "
+            + PrintableText.line(key)
+            + " "
+            + place
+            + ". It is behind, or its handler keeps failing.";
   }
 }

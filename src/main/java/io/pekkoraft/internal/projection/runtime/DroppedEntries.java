@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SourcePositions;
@@ -323,7 +324,7 @@ final class DroppedEntries {
           LOG.debug(
               "{} could not advance its stored offset past the entries that its source filters"
                   + " out.",
-              run.id,
+              PrintableText.line(run.id.toString()),
               failure);
         }
         self.tell(failure == null ? message : Simple.KEPT);

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.SkipRecord;
 import io.pekkoraft.internal.projection.state.SkipRecord.Reason;
 import io.pekkoraft.internal.projection.view.InstanceRun.Interrupted;
@@ -112,15 +113,18 @@ final class HandlerRecovery<E> {
               cause, envelope.place(), envelope.reference(), endsRun));
     }
     if (endsRun) {
-      LOG.warn("The handler of {} has failed at {}.", run.id, envelope.place());
+      LOG.warn(
+          "The handler of {} has failed at {}.",
+          PrintableText.line(run.id.toString()),
+          envelope.place());
       throw new CompletionException(cause);
     }
     LOG.warn(
         "The handler of {} has failed at {}, with {} retries left: {}",
-        run.id,
+        PrintableText.line(run.id.toString()),
         envelope.place(),
         retriesLeft,
-        cause.toString());
+        PrintableText.line(cause.toString()));
     var reason = isOrdered ? Reason.OPERATOR : Reason.STRATEGY;
     return retriesLeft == 0
         ? Optional.of(run.skips.skipOf(envelope.reference(), reason, cause))

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.projection.runtime;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
@@ -259,7 +260,8 @@ final class InstanceActor<O, E> {
 
   private Behavior<Message> afterRun(ProjectionRun<O, E> run, @Nullable Throwable failure) {
     if (failure == null) {
-      LOG.info("{} has ended, because its source has completed.", id);
+      LOG.info(
+          "{} has ended, because its source has completed.", PrintableText.line(id.toString()));
       progress.forgetFailures();
       return ended();
     } else if (failure instanceof Interrupted) {
@@ -311,9 +313,9 @@ final class InstanceActor<O, E> {
    */
   private Behavior<Message> waiting(InstanceDirectives.Wait reason) {
     if (reason == InstanceDirectives.Wait.DROPPED) {
-      LOG.warn("{} {}", id, reason.explanation);
+      LOG.warn("{} {}", PrintableText.line(id.toString()), PrintableText.line(reason.explanation));
     } else {
-      LOG.debug("{} {}", id, reason.explanation);
+      LOG.debug("{} {}", PrintableText.line(id.toString()), PrintableText.line(reason.explanation));
     }
     listing.withdraw();
     return withoutRun(polled -> hasReasonToWait(polled) ? Behaviors.same() : startingAfresh())
@@ -490,13 +492,16 @@ final class InstanceActor<O, E> {
   private Behavior<Message> failed(Throwable cause) {
     var failedRuns = progress.runFailed(cause);
     if (cause instanceof ProcessingStrategy.Misconfigured) {
-      LOG.error("{} can't start. {}", id, cause.getMessage());
+      LOG.error(
+          "{} can't start. {}",
+          PrintableText.line(id.toString()),
+          PrintableText.line(String.valueOf(cause.getMessage())));
       return ended();
     } else if (restarts.maxRestarts() >= 0 && failedRuns > restarts.maxRestarts()) {
       LOG.error(
           "{} has failed {} times in a row, and has no restarts left. Resume it when the cause is"
               + " gone.",
-          id,
+          PrintableText.line(id.toString()),
           failedRuns,
           cause);
       return ended();
@@ -504,7 +509,7 @@ final class InstanceActor<O, E> {
     var delay = backoffAfter(failedRuns);
     LOG.warn(
         "{} has failed, and continues from its stored offset in {} ms.",
-        id,
+        PrintableText.line(id.toString()),
         delay.toMillis(),
         cause);
     return backingOff(delay);

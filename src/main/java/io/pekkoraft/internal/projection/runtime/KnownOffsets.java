@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
@@ -143,7 +144,7 @@ final class KnownOffsets {
         if (offset.run() == 0) {
           throw new IllegalStateException(
               "The offset of partition "
-                  + name.key()
+                  + PrintableText.line(name.key())
                   + " was set by an operator, so the instance restarts from the new offset.");
         }
         revisionsRead.put(name, offset.revision());
@@ -208,7 +209,7 @@ final class KnownOffsets {
       LOG.warn(
           "Instance {} is receiving envelopes again, starting at offset {}, and drops them until"
               + " new envelopes arrive. That is normal after a rebalance.",
-          own.key(),
+          PrintableText.line(own.key()),
           offset.entries());
     }
     return isNew;
@@ -218,7 +219,7 @@ final class KnownOffsets {
     if (isExact && isBefore(offset, position(name))) {
       throw new IllegalStateException(
           "The offset of partition "
-              + name.key()
+              + PrintableText.line(name.key())
               + " has moved backward in an envelope in which the offset of another partition has"
               + " advanced.");
     } else if (isExact || offset instanceof Number) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.projection.runtime;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Violation;
@@ -478,7 +479,7 @@ final class ProjectionRun<O, E> {
       announce(received);
       LOG.warn(
           "{} skips offset {}, because the offset verification of its source has failed: {}",
-          id,
+          PrintableText.line(id.toString()),
           offset,
           refusal.reason());
       return false;
@@ -554,7 +555,10 @@ final class ProjectionRun<O, E> {
         .handleAsync(
             (done, stopFailure) -> {
               if (stopFailure != null) {
-                LOG.warn("The handler of {} has failed to stop.", id, stopFailure);
+                LOG.warn(
+                    "The handler of {} has failed to stop.",
+                    PrintableText.line(id.toString()),
+                    stopFailure);
               }
               if (cause != null && !(cause instanceof Interrupted)) {
                 tell(observer -> observer.failed(id, cause));
@@ -599,7 +603,10 @@ final class ProjectionRun<O, E> {
 
   private Done upkeepFailed(Throwable failure) {
     var cause = ExceptionCauses.unwrapped(failure);
-    LOG.warn("{} could not continue filling an index, and will retry: {}", id, cause.toString());
+    LOG.warn(
+        "{} could not continue filling an index, and will retry: {}",
+        PrintableText.line(id.toString()),
+        PrintableText.line(cause.toString()));
     report(new InstanceProgress.UpkeepFailed(cause));
     return Done.done();
   }

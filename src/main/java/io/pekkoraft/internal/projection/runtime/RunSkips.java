@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.SkipRecord;
 import io.pekkoraft.internal.projection.state.SkipRecord.Reason;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
@@ -157,7 +158,7 @@ final class RunSkips {
   private void log(String place, SkipRecord skip) {
     LOG.warn(
         "{} skips the envelope at {}, as requested by its {}.",
-        id,
+        PrintableText.line(id.toString()),
         place,
         switch (skip.reason()) {
           case STRATEGY -> "recovery strategy";

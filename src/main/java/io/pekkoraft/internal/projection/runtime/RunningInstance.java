@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -94,7 +95,7 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
           CompletableFuture.failedStage(
               new IllegalStateException(
                   "The offset of "
-                      + id
+                      + PrintableText.line(id.toString())
                       + " is not changed, because its view would lack events or count them twice."
                       + " Use rebuild, skip or setOffset of ProjectionAdmin, or of `pekko-raft"
                       + " ctl`.")));

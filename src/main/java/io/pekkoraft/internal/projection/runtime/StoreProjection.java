@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import java.time.Duration;
@@ -78,7 +79,7 @@ public final class StoreProjection<O, E>
     if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
           "The name and the key of "
-              + id
+              + PrintableText.line(id.toString())
               + " may each have at most "
               + MAX_NAME_LENGTH
               + " characters.");
@@ -88,7 +89,7 @@ public final class StoreProjection<O, E>
     if (!ActorPaths.isValidPathElement("projection-" + id.name())) {
       throw new IllegalArgumentException(
           "Pekko names an actor after "
-              + id
+              + PrintableText.line(id.toString())
               + ", so use only ASCII letters, digits, '.', '-' and '_' in its name.");
     }
   }
@@ -145,7 +146,7 @@ public final class StoreProjection<O, E>
     try {
       call.accept(options.observer());
     } catch (Exception e) {
-      LOG.warn("The status observer of {} has failed.", id, e);
+      LOG.warn("The status observer of {} has failed.", PrintableText.line(id.toString()), e);
     }
   }
 

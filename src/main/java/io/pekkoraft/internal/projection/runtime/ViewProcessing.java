@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -66,7 +67,7 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
               + " together. Use ProjectionId.of(\""
               + view
               + "\", key) instead of "
-              + id
+              + PrintableText.line(id.toString())
               + ".");
     } else if (view.tables().isEmpty()) {
       throw new Misconfigured("View " + view + " has no table. Add one with withTable.");

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.state;
 
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
@@ -134,7 +135,7 @@ public final class SliceHandover {
     if (!instance.missingSlices().isEmpty()) {
       throw new SequenceConflict(
           "The offset of instance "
-              + next.key()
+              + PrintableText.line(next.key())
               + " of projection "
               + state.name()
               + " is not set, because other instances own slices that it reads. Set the offsets of"
@@ -278,7 +279,7 @@ public final class SliceHandover {
         .orElseThrow(() ->
             refusal(
                 "the offset of instance "
-                    + instance.key()
+                    + PrintableText.line(instance.key())
                     + " is not a Sequence offset of this event store. Set such an offset with"
                     + " `pekko-raft ctl set-offset`"));
   }
@@ -297,7 +298,7 @@ public final class SliceHandover {
   private SequenceConflict refusal(String reason) {
     return new SequenceConflict(
         "Instance "
-            + before.key()
+            + PrintableText.line(before.key())
             + " of projection "
             + state.name()
             + " can't take over its slices, because "

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.projection.view;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
@@ -305,7 +306,7 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   private IllegalStateException refusal(String key, String objection) {
     return new IllegalStateException(
         "Instance "
-            + key
+            + PrintableText.line(key)
             + " of projection "
             + stored.name()
             + " can't start, because "

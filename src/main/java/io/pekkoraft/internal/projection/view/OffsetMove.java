@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -83,7 +84,7 @@ public record OffsetMove(
   private IllegalStateException refusal(String reason) {
     return new IllegalStateException(
         "The offset of instance "
-            + key
+            + PrintableText.line(key)
             + " of "
             + state.name()
             + " is not set, because "

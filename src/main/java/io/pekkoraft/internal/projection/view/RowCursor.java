@@ -6,6 +6,7 @@ import io.pekkoraft.internal.projection.state.RowRange;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.projection.ViewQuery;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -58,12 +59,31 @@ public record RowCursor(RowRange range, OptionalLong clearedIn) {
 
   /**
    * Returns the page token with which the query continues after {@code page}, or empty if {@code
-   * page} is the last page.
+   * page} is the last page. The token is derived from the page's last row, because the position of
+   * the next row would reveal that row's key.
    */
   public Optional<String> tokenAfter(RowPage page) {
     return page.next()
+        .filter(_ -> !page.positions().isEmpty()) // A count has no rows, and needs no token.
+        .map(_ -> following(page.positions().getLast()))
         .map(it -> new RecordOutput().text(order()).bytes(it).number(page.source().clearedIn()))
         .map(token -> Base64.getUrlEncoder().withoutPadding().encodeToString(token.toArray()));
+  }
+
+  /** Returns a position between a row and any row that follows it in the order of the query. */
+  private Bytes following(Bytes position) {
+    if (!range.isDescending()) {
+      return RowRange.positionOf(position, "\0");
+    }
+    var last = position.size() - 1;
+    var lower = Arrays.copyOf(position.toArray(), last + 2);
+    if (lower[last] == 0) {
+      return new Bytes(lower, 0, last);
+    }
+    // A position ends with a key in UTF-8, which never contains the byte 0xFF.
+    lower[last]--;
+    lower[last + 1] = (byte) 0xFF;
+    return Bytes.wrap(lower);
   }
 
   private RowCursor continuedAt(String token) {

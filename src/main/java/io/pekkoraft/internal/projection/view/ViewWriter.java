@@ -4,6 +4,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.values.ValueType;
@@ -234,7 +235,10 @@ public final class ViewWriter {
       return CompletableFuture.failedStage(failure);
     } else if (!hasWaitedForIndex) {
       hasWaitedForIndex = true;
-      LOG.info("The handler of instance {} waits: {}", run.key(), refusal.getMessage());
+      LOG.info(
+          "The handler of instance {} waits: {}",
+          PrintableText.line(run.key()),
+          PrintableText.line(String.valueOf(refusal.getMessage())));
     }
     return paused(INDEX_PAUSE, Result.withoutCommit(Optional.empty()));
   }
