@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.node.http.AdminSecret;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.io.IOException;
@@ -17,11 +18,15 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** An HTTP client for tests, which sends requests to a port on 127.0.0.1. */
+/**
+ * An HTTP client for tests, which sends requests to a port on 127.0.0.1. Unless a request has a
+ * token of its own, it carries the {@link #localToken}.
+ */
 public final class HttpTestClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -44,6 +49,15 @@ public final class HttpTestClient {
             .toCompletableFuture()
             .join();
     return new HttpTestClient(binding.localAddress().getPort());
+  }
+
+  /** The admin token of the nodes that have no configured token. */
+  public static String localToken() {
+    try {
+      return AdminSecret.readOrCreate(AdminSecret.localFile());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public int port() {
@@ -104,6 +118,9 @@ public final class HttpTestClient {
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
             .timeout(TIMEOUT)
             .method(method, body);
+    if (!List.of(headers).contains("Authorization")) {
+      request.header("Authorization", "Bearer " + localToken());
+    }
     return headers.length == 0 ? request.build() : request.headers(headers).build();
   }
 

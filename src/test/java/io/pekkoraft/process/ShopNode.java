@@ -142,10 +142,19 @@ final class ShopNode {
         shop { host = "%s", port = %d }
         pekko { remote.artery.canonical.port = %d, management.http.port = %d }
         pekko-raft.data-dir = "%s"
+        pekko-raft.trusted-network = %b
         pekko-raft.http { host = ${shop.host}, port = %d, admin-token = "%s" }
         """
             .formatted(
-                number, ip(), shopPort, arteryPort, managementPort, dataDir(), adminPort, TOKEN);
+                number,
+                ip(),
+                shopPort,
+                arteryPort,
+                managementPort,
+                dataDir(),
+                !ip().startsWith("127."),
+                adminPort,
+                TOKEN);
     return cluster.application() + own + cluster.settings() + String.join("\n", settings);
   }
 

@@ -39,9 +39,8 @@ public final class RaftManagement {
    * @return a stage that completes with the server binding, or fails if the server cannot listen on
    *     the address
    * @throws IllegalArgumentException if a setting is invalid, or if {@code host} is not a loopback
-   *     address and no admin token (the secret that admin requests must present) is configured in
-   *     {@code pekko-raft.http}. The token is required because other machines may be able to reach
-   *     such an address
+   *     address, {@code pekko-raft.tls} does not configure HTTPS, and {@code
+   *     pekko-raft.trusted-network} is off
    */
   public static CompletionStage<ServerBinding> bind(ActorSystem<?> system, String host, int port) {
     return bind(system, host, port, Console.redirectFromRoot(), NodeRoutes.MAX_BODY_BYTES);
@@ -65,9 +64,9 @@ public final class RaftManagement {
 
   /**
    * Returns the management routes, which the application can add to its own HTTP server under any
-   * path prefix. The library cannot determine who can reach that server. The routes therefore allow
-   * changes, and serve the application's data and backups, only if the secret token for admin
-   * requests is configured in {@code pekko-raft.http}.
+   * path prefix. Changes, backups and the application's data require the admin token. The routes
+   * accept the token only over HTTPS or on a loopback address, unless {@code
+   * pekko-raft.trusted-network} is on.
    *
    * @throws IllegalArgumentException if a setting is invalid
    */

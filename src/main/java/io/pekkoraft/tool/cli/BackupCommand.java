@@ -139,9 +139,7 @@ final class BackupCommand {
       try {
         ctl.endpoints().post("/raft/backup/complete", backup, BackupInfo.class).value();
       } catch (CommandException e) {
-        ctl.warn(
-            "The backup is complete, but the cluster may not show it as its last backup: "
-                + e.getMessage());
+        ctl.warn("The backup is complete, but the cluster may not show it as its last backup: ", e);
       }
       return ctl.show(
           backup,

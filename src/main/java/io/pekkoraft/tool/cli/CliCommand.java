@@ -24,10 +24,15 @@ abstract class CliCommand {
     out().println(PrintableText.line(line));
   }
 
-  /** Prints a message on standard error. */
-  final void warn(String message) {
-    spec.commandLine().getErr().println(PrintableText.lines(message));
+  /** Prints a line on standard error, escaped as by {@link #println}. */
+  final void warn(String line) {
+    spec.commandLine().getErr().println(PrintableText.line(line));
     spec.commandLine().getErr().flush();
+  }
+
+  /** Prints a text and the message of a failure, which may have several lines. */
+  final void warn(String text, Exception failure) {
+    (text + failure.getMessage()).lines().forEach(this::warn);
   }
 
   /**

@@ -57,9 +57,7 @@ final class ClusterArchive {
     try {
       ctl.endpoints().post("/raft/archive/damage", damage, ArchiveDamage.class).value();
     } catch (CommandException e) {
-      ctl.warn(
-          "The archive is damaged, but the damage could not be reported to the cluster: "
-              + e.getMessage());
+      ctl.warn("The archive is damaged, but the damage could not be reported to the cluster: ", e);
     }
   }
 

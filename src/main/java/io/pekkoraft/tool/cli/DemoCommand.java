@@ -27,8 +27,8 @@ final class DemoCommand extends StartCommand {
       names = "--host",
       paramLabel = "HOST",
       description =
-          "Address to listen on. Any address other than a loopback address requires an admin token"
-              + " in PEKKO_RAFT_ADMIN_TOKEN. Default: 127.0.0.1.")
+          "Address to listen on. Any address other than a loopback address requires TLS, or"
+              + " java -Dpekko-raft.trusted-network=on. Default: 127.0.0.1.")
   private String host;
 
   @Option(

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -43,13 +44,17 @@ final class Endpoints {
   private final HttpClient client;
   private final List<URI> endpoints;
   private final Duration timeout;
-  private final Optional<String> token;
+  private final Function<URI, Optional<String>> tokenFor;
 
-  Endpoints(HttpClient client, List<URI> endpoints, Duration timeout, Optional<String> token) {
+  Endpoints(
+      HttpClient client,
+      List<URI> endpoints,
+      Duration timeout,
+      Function<URI, Optional<String>> tokenFor) {
     this.client = client;
     this.endpoints = List.copyOf(endpoints);
     this.timeout = timeout;
-    this.token = token;
+    this.tokenFor = tokenFor;
   }
 
   /**
@@ -103,7 +108,10 @@ final class Endpoints {
         case 401 ->
             new CommandException(
                 ExitCode.FAILED,
-                detail + "\nSet the token with --token or PEKKO_RAFT_ADMIN_TOKEN.");
+                detail
+                    + "\n"
+                    + "Set the token with --token or PEKKO_RAFT_ADMIN_TOKEN, or run ctl on the"
+                    + " node's machine as the node's user.");
         case 500, 504 -> new CommandException(ExitCode.UNKNOWN, detail);
         default -> new CommandException(ExitCode.FAILED, detail);
       };
@@ -255,7 +263,9 @@ final class Endpoints {
         HttpRequest.newBuilder(resolve(endpoint, request.path()))
             .timeout(timeout)
             .method(request.isPost() ? "POST" : "GET", BodyPublishers.ofByteArray(request.body()));
-    token.ifPresent(secret -> builder.header("Authorization", "Bearer " + secret));
+    tokenFor
+        .apply(endpoint)
+        .ifPresent(secret -> builder.header("Authorization", "Bearer " + secret));
     return builder.build();
   }
 

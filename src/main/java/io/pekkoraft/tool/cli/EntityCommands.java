@@ -373,7 +373,7 @@ final class EntityCommands {
             throw failure;
           }
           if (!isFailing) {
-            ctl.warn("The events can't be read now; trying again. " + failure.getMessage());
+            ctl.warn("The events can't be read now; trying again. ", failure);
           }
           isFailing = true;
         }

@@ -1,7 +1,11 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.core.transport.tls.TlsFiles;
+import io.pekkoraft.internal.node.http.AdminSecret;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
@@ -58,7 +62,8 @@ abstract class HttpCommand extends CliCommand {
       description =
           "The admin token, which is needed to read entities, events and view rows, and for all"
               + " changes. Prefer the environment variable PEKKO_RAFT_ADMIN_TOKEN, because other"
-              + " users can see the command line.")
+              + " users can see the command line. Default for a node on this machine: the token in"
+              + " ~/.pekko-raft/admin-token.")
   private String token;
 
   @Option(
@@ -97,7 +102,7 @@ abstract class HttpCommand extends CliCommand {
 
   /** Prints an item as JSON on a single line. */
   void printJson(Object item) {
-    out().println(AdminJson.tree(item));
+    println(AdminJson.tree(item).toString());
   }
 
   /**
@@ -108,7 +113,8 @@ abstract class HttpCommand extends CliCommand {
    */
   int show(Object result, Runnable printText) {
     if (json) {
-      out().println(AdminJson.tree(result).toPrettyString());
+      // Jackson leaves some control characters unescaped. Their Java escapes are valid JSON.
+      AdminJson.tree(result).toPrettyString().lines().forEach(this::println);
     } else {
       printText.run();
     }
@@ -139,11 +145,22 @@ abstract class HttpCommand extends CliCommand {
     if (Stream.of(caCertificate, certificate, privateKey).anyMatch(file -> file != null)) {
       client.sslContext(sslContext());
     }
-    return new Endpoints(
-        client.build(),
-        uris(),
-        requestTimeout,
-        Optional.ofNullable(token).filter(secret -> !secret.isBlank()));
+    return new Endpoints(client.build(), uris(), requestTimeout, this::tokenFor);
+  }
+
+  private Optional<String> tokenFor(URI endpoint) {
+    if (token != null && !token.isBlank()) {
+      return Optional.of(AdminSecret.parse(token, "--token or PEKKO_RAFT_ADMIN_TOKEN"));
+    }
+    try {
+      // The local token never leaves this machine.
+      var address = InetAddress.getByName(endpoint.getHost());
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null
+          ? Optional.of(AdminSecret.read(AdminSecret.localFile()))
+          : Optional.empty();
+    } catch (IOException _) {
+      return Optional.empty(); // The request reports an unknown host or a missing token.
+    }
   }
 
   private SSLContext sslContext() {
@@ -187,7 +204,9 @@ abstract class HttpCommand extends CliCommand {
     }
     throw usageError(
         "\""
-            + text
+            // Omit the parts that may be a password or a token.
+            + text.replaceFirst("(?s)^(\\w+://)?.*@", "$1...@")
+                .replaceFirst("(?s)([?#]).+", "$1...")
             + "\" is not an endpoint. Endpoints look like http://127.0.0.1:8080 or"
             + " https://proxy.example/prefix, without user, query or fragment.");
   }

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.dashboard;
 
+import static io.pekkoraft.internal.node.http.AdminDirectives.withToken;
+
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.http.StaticFiles;
@@ -111,7 +113,9 @@ public final class Dashboard extends AllDirectives {
         files(),
         path(
             PathMatchers.segment("raft").slash("events"),
-            () -> get(() -> optionalHeaderValueByName("Last-Event-ID", this::events))));
+            () ->
+                get(() ->
+                    withToken(() -> optionalHeaderValueByName("Last-Event-ID", this::events)))));
   }
 
   /**

@@ -26,7 +26,8 @@ public final class Demo {
       Pekko Raft demo: the peers p1, p2 and p3 replicate a key-value store.
       Their journals are in %s; Ctrl-C stops the demo and keeps the journals.
 
-        {url}/                    the dashboard, in a browser
+      Open the dashboard in a browser: {link}
+
         {url}/kv/{key}            GET, PUT and DELETE; ?expected=VALUE makes a write conditional, ?ttl=30s lets the key expire
         {url}/watch?prefix=       the changes of all keys, as server-sent events; also ?key=
         {url}/raft/status         the leader's status; with ?peer=p2, the status of p2
@@ -35,9 +36,10 @@ public final class Demo {
         {url}/raft/transfer       POST transfers leadership to another peer
         {url}/demo/peers/p1/stop  POST stops p1; also start, restart, isolate and heal
 
-      Try it:
-        curl -i -X PUT --data-binary 'hello' {url}/kv/greeting
-        curl -i {url}/kv/greeting
+      Try it, with your own admin token if you have configured one:
+        auth="Authorization: Bearer $(cat ~/.pekko-raft/admin-token)"
+        curl -i -H "$auth" -X PUT --data-binary 'hello' {url}/kv/greeting
+        curl -i -H "$auth" {url}/kv/greeting
       """;
 
   private Demo() {}

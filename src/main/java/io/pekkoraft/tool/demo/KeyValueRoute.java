@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.internal.node.http.AdminDirectives.withToken;
+
 import io.pekkoraft.Query;
 import io.pekkoraft.internal.node.http.HttpProblem;
 import io.pekkoraft.internal.node.http.ProblemException;
@@ -31,7 +33,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP API of the key-value demo (see {@link KeyValue}). Reads are linearizable.
+ * The HTTP API of the key-value demo (see {@link KeyValue}). Reads are linearizable. Every request
+ * needs the admin token.
  *
  * <ul>
  *   <li>{@code GET}, {@code PUT} and {@code DELETE} on {@code /kv/{key}} read, write and delete a
@@ -71,8 +74,10 @@ public final class KeyValueRoute extends AllDirectives {
 
   private Route route() {
     return concat(
-        path(PathMatchers.segment("kv").slash(PathMatchers.segment()), key -> onKey(text(key))),
-        path("keys", () -> get(() -> respond(this::list))),
+        path(
+            PathMatchers.segment("kv").slash(PathMatchers.segment()),
+            key -> withToken(() -> onKey(text(key)))),
+        path("keys", () -> get(() -> withToken(() -> respond(this::list)))),
         new WatchRoute(group).route());
   }
 

@@ -1,9 +1,17 @@
 package io.pekkoraft.tool.demo;
 
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
@@ -24,6 +32,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  * text with the server's URLs.
  */
 final class Launcher {
+  static final String LINK_FILE = "open-demo.html";
+
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);
   private static final int STOP_TIMEOUT_SECONDS = 120;
 
@@ -36,7 +46,8 @@ final class Launcher {
    * An application that has started, with the HTTP route to serve for it.
    *
    * @param banner the introductory text that is printed once the server listens. The placeholder
-   *     <code>{url}</code> is replaced with the URL of the HTTP server
+   *     <code>{url}</code> is replaced with the URL of the HTTP server, and <code>{link}</code>
+   *     with a link that opens the demo's page with the admin token
    */
   record Running(Route route, String banner) {}
 
@@ -99,7 +110,8 @@ final class Launcher {
       // An IPv6 address needs brackets in a URL.
       var host = http.host().matches("[^\\[]*:.*") ? "[" + http.host() + "]" : http.host();
       var url = RaftHttp.scheme(system) + "://" + host + ":" + port;
-      printer.begin(running.banner().replace("{url}", url));
+      var banner = running.banner().replace("{url}", url);
+      printer.begin(banner.contains("{link}") ? banner.replace("{link}", linkTo(url)) : banner);
       return port;
     } catch (RuntimeException e) {
       system.terminate();
@@ -110,6 +122,27 @@ final class Launcher {
           .join();
       throw e;
     }
+  }
+
+  /**
+   * Returns the URL of a private file that redirects a browser to the page, with the admin token. A
+   * link that contained the token would put the token into terminals and logs.
+   */
+  private String linkTo(String url) {
+    var file = dataDirectory().resolve(LINK_FILE);
+    var fragment = RaftHttp.adminSecret(system).map("#token="::concat).orElse("");
+    var page = "<!doctype html><meta http-equiv=\"refresh\" content=\"0; url=%s/%s\">\n";
+    try {
+      DataDirectory.create(dataDirectory());
+      Files.deleteIfExists(file);
+      try (var channel = DataDirectory.openPrivate(file, CREATE_NEW, WRITE)) {
+        channel.write(StandardCharsets.UTF_8.encode(page.formatted(url, fragment)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("it can't write " + file + ": " + e, e);
+    }
+    file.toFile().deleteOnExit();
+    return file.toUri().toString();
   }
 
   private int bind(Route route) {

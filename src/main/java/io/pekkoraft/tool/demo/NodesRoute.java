@@ -29,7 +29,7 @@ final class NodesRoute extends AdminDirectives {
         PathMatchers.segment("demo").slash("nodes"),
         () ->
             concat(
-                pathEnd(() -> get(() -> complete(RaftJson.ok(monitor.state())))),
+                pathEnd(() -> get(() -> withToken(() -> complete(RaftJson.ok(monitor.state()))))),
                 pathPrefix(PathMatchers.segment(), this::node)));
   }
 

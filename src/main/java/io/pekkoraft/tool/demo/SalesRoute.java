@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.internal.node.http.AdminDirectives.withToken;
+
 import io.pekkoraft.internal.node.http.HttpProblem;
 import io.pekkoraft.internal.node.http.RaftJson;
 import io.pekkoraft.tool.demo.SalesProjection.Row;
@@ -33,7 +35,9 @@ final class SalesRoute {
   static Route of(Supplier<Stream<SalesProjection>> projections) {
     return Directives.path(
         "sales",
-        () -> Directives.get(() -> Directives.completeWithFuture(firstTable(projections.get()))));
+        () ->
+            Directives.get(() ->
+                withToken(() -> Directives.completeWithFuture(firstTable(projections.get())))));
   }
 
   private static CompletionStage<HttpResponse> firstTable(Stream<SalesProjection> projections) {

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.internal.node.http.AdminDirectives.withToken;
+
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.node.http.ProblemException;
@@ -69,6 +71,10 @@ final class ShowsRoute extends AllDirectives {
   }
 
   Route route() {
+    return pathPrefixTest("shows", () -> withToken(this::showsRoute));
+  }
+
+  private Route showsRoute() {
     var show = PathMatchers.segment("shows").slash().concat(PathMatchers.segment());
     var seat = show.slash("seats").slash().concat(PathMatchers.segment());
     return concat(

@@ -38,7 +38,9 @@ public final class TicketOfficeDemo {
       The ticket office listens on {url}
       Its nodes %s are in this process. Their data is in %s.
 
-        {url}/                        open this in a browser, and kill the leader
+      Open this in a browser, and kill the leader: {link}
+
+      These requests need the admin token, by default from ~/.pekko-raft/admin-token:
         {url}/shows/{show}            the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
         {url}/sales                   the sales of all shows, from a view
         {url}/demo/nodes/n1/kill      POST kills n1, as a crash would; POST n1/start restarts it

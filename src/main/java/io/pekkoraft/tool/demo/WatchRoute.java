@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.internal.node.http.AdminDirectives.withToken;
 import static io.pekkoraft.tool.demo.KeyValueRoute.badRequest;
 
 import io.pekkoraft.IndexedResult;
@@ -51,7 +52,7 @@ final class WatchRoute extends AllDirectives {
   }
 
   Route route() {
-    return path("watch", () -> get(() -> extractRequest(this::watch)));
+    return path("watch", () -> get(() -> withToken(() -> extractRequest(this::watch))));
   }
 
   private Route watch(HttpRequest request) {

@@ -1,5 +1,7 @@
 // Receives server-sent events with fetch, because an EventSource does not notice that a connection
-// has become silent.
+// has become silent, and cannot send the admin token.
+
+import { send } from '../console/api.js';
 
 const SILENCE_MILLIS = 25_000; // The node sends a heartbeat every 10 s.
 const RETRY_MILLIS = [500, 1000, 2000, 4000];
@@ -10,14 +12,15 @@ const RETRY_MILLIS = [500, 1000, 2000, 4000];
  * @param onEvent called with the type and the data of each event
  * @param onState called with the state of the connection, and the milliseconds until the next attempt to connect. The
  *     state is 'live', 'lost', or 'full' if the node has rejected this page because too many dashboards are open
+ * @param stop an optional AbortSignal that ends the listening
  */
-export async function listen(path, onEvent, onState) {
+export async function listen(path, onEvent, onState, stop = new AbortController().signal) {
   let last = null;
   let failures = 0;
-  for (;;) {
+  while (!stop.aborted) {
     let full = false;
     try {
-      await follow(path, last, (event) => {
+      await follow(path, last, stop, (event) => {
         failures = 0;
         last = event.id ?? last;
         full ||= event.type === 'full';
@@ -26,19 +29,22 @@ export async function listen(path, onEvent, onState) {
     } catch {
       // A failed connection is handled like a stream that the node has closed: the code below reconnects.
     }
+    if (stop.aborted) {
+      return;
+    }
     const wait = full ? 10_000 : RETRY_MILLIS[Math.min(failures++, RETRY_MILLIS.length - 1)];
     onState(full ? 'full' : 'lost', wait);
     await new Promise((resolve) => setTimeout(resolve, wait));
   }
 }
 
-async function follow(path, last, onEvent, onOpen) {
+async function follow(path, last, stop, onEvent, onOpen) {
   const abort = new AbortController();
   let watchdog = setTimeout(() => abort.abort(), SILENCE_MILLIS);
   try {
-    const response = await fetch(path, {
+    const response = await send(path, {
       headers: last ? { Accept: 'text/event-stream', 'Last-Event-ID': last } : { Accept: 'text/event-stream' },
-      signal: abort.signal,
+      signal: AbortSignal.any([abort.signal, stop]),
       cache: 'no-store',
     });
     if (!response.ok) {

@@ -2,6 +2,7 @@
 // Sharding shards. The role, term and commit index are those of the node's peer in the first of the Raft groups that
 // store the demo's events. The data of a node is a NodeObserver.ObservedNode (see NodeObserver.java).
 
+import { withToken } from '../console/api.js';
 import { $, attribute, el, number, text } from '../console/dom.js';
 import { act } from '../dashboard/actions.js';
 import { calm } from '../dashboard/canvas.js';
@@ -66,6 +67,10 @@ function draw(card, node) {
   text(card.role, role);
   card.console.hidden = !node.console;
   attribute(card.console, 'href', node.console ?? '');
+  card.console.onclick = (event) => {
+    event.preventDefault();
+    window.open(withToken(node.console), '_blank', 'noopener');
+  };
   text(card.power, label);
   attribute(card.power, 'aria-label', `${label} ${node.id}`);
   card.power.disabled = node.state === 'starting';

@@ -2,10 +2,11 @@
 // persistent entity for each show. The page shows the seats of the selected show. If the server runs all nodes of the
 // demo in its own process, the page also shows the nodes, and lets the user kill and restart them.
 
-import { getJson } from '../console/api.js';
+import { getJson, send } from '../console/api.js';
 import { $, el, number, text } from '../console/dom.js';
 import { initTheme } from '../console/theme.js';
 import { millis } from '../console/units.js';
+import { listen } from '../dashboard/stream.js';
 import { drawFailover } from './failover.js';
 import { drawHistory } from './history.js';
 import { drawNodes } from './nodes.js';
@@ -28,7 +29,7 @@ async function buyOrCancel(seat) {
   const began = performance.now();
   map.busy(seat, true);
   try {
-    const response = await fetch(`shows/${$('show').value}/seats/${seat}?customer=${me}`, { method });
+    const response = await send(`shows/${$('show').value}/seats/${seat}?customer=${me}`, { method });
     const answer = await response.json();
     if (response.ok) {
       say(`${seat} is ${answer.customer ? 'yours' : 'free again'}, confirmed in ${millis(performance.now() - began)}.`);
@@ -54,13 +55,14 @@ function drawSeats(taken) {
 }
 
 function followShow() {
-  seatEvents?.close();
+  seatEvents?.abort();
   map.paint({}, me);
   drawSeats(null);
-  seatEvents = new EventSource(`shows/${$('show').value}/events`);
-  seatEvents.onmessage = ({ data }) => data && drawSeats(JSON.parse(data).taken);
-  seatEvents.addEventListener('no-reply', () => drawSeats(null));
-  seatEvents.onerror = () => drawSeats(null);
+  seatEvents = new AbortController();
+  listen(`shows/${$('show').value}/events`,
+    (type, { taken }) => drawSeats(taken ?? null),
+    (state) => state !== 'live' && drawSeats(null),
+    seatEvents.signal);
 }
 
 function drawSales(sales) {

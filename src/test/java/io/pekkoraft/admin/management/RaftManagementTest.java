@@ -98,7 +98,8 @@ class RaftManagementTest {
     assertThat(get(url + "/metrics").body()).contains("pekko_raft_");
 
     RaftStore.get(system).groups();
-    assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(200);
+    assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(401);
+    Shell.run("ctl", "-e", url, "entities").exits(0);
     assertThat(Shell.run("ctl", "-e", url, "members").exits(1).err()).contains("--group");
     assertThat(Shell.run("ctl", "-e", url, "remove", "r1", "-g", "events-0").exits(1).err())
         .contains("The placement chooses");
@@ -136,14 +137,17 @@ class RaftManagementTest {
   }
 
   @Test
-  @DisplayName("the actor system does not start if the port is in use, or open without a token")
+  @DisplayName("the actor system does not start if the port is in use, or open without TLS")
   void refusesToStart() throws Exception {
     try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThatThrownBy(() -> start("pekko-raft.http.port = " + other.getLocalPort()))
           .hasMessageContaining("can't listen");
     }
-    assertThatThrownBy(() -> start("pekko-raft.http { port = 0, host = 0.0.0.0 }"))
-        .hasMessageContaining("admin-token");
+    // No machine has this address (RFC 5737), so even an allowed start opens no port.
+    var open = "pekko-raft.http { port = 0, host = 192.0.2.1, admin-token = " + TOKEN + " }";
+    assertThatThrownBy(() -> start(open)).hasMessageContaining("pekko-raft.trusted-network = on");
+    assertThatThrownBy(() -> start(open + "\npekko-raft.trusted-network = on"))
+        .hasMessageContaining("can't listen");
   }
 
   @Test
@@ -159,10 +163,10 @@ class RaftManagementTest {
     var url = "http://127.0.0.1:" + binding.localAddress().getPort() + "/ops";
 
     assertThat(get(url + "/console/").body()).contains("console.js");
-    assertThat(get(url + "/raft/cluster").body()).contains("\"payloads\":false");
     assertThat(get(url + "/other").body()).isEqualTo("the application");
-    assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(403);
-    assertThat(post(url + "/raft/transfer?group=events-0", "{}")).isEqualTo(403);
+    assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(401);
+    assertThat(post(url + "/raft/transfer?group=events-0", "{}")).isEqualTo(401);
+    Shell.run("ctl", "-e", url, "entities").exits(0);
   }
 
   @Test

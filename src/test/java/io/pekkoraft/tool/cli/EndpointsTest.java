@@ -56,7 +56,7 @@ class EndpointsTest {
             HttpClient.newHttpClient(),
             List.of(endpoints),
             Duration.ofSeconds(30),
-            Optional.empty());
+            _ -> Optional.empty());
     return method == Method.GET ? nodes.get("/", Result.class) : nodes.post("/", "", Result.class);
   }
 

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.cli;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -27,6 +28,7 @@ import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell.Outcome;
+import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,6 +36,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -279,6 +282,41 @@ class ProjectionCommandsTest {
     isBroken.set(false);
     ctl("resume", "gives-up").exits(ExitCode.OK);
     awaitInstance("gives-up", it -> it.state() == State.RUNNING && it.offset().isPresent());
+  }
+
+  @Test
+  @DisplayName("the key of an instance needs the token, and is escaped in the log and in ctl")
+  void keyOfInstance() throws Exception {
+    var log = new ListAppender<ILoggingEvent>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    var logger = (Logger) LoggerFactory.getLogger("io.pekkoraft.internal.projection");
+    logger.addAppender(log);
+    try {
+      Supplier<Handler<EventEnvelope<Account.Changed>>> failing =
+          () -> Handler.fromFunction(it -> CompletableFuture.failedStage(new IOException("Down")));
+      var id = ProjectionId.of("keyed", "zoe\nforged\u001b[2J\u009b");
+      run(
+          RaftProjection.atLeastOnce(id, deposits(), failing)
+              .withRestartBackoff(BACKOFF, BACKOFF, 0, 1));
+
+      var cluster = awaitText("/raft/cluster", "Projection keyed keeps failing");
+      assertSoftly(softly -> {
+        softly.assertThat(cluster).doesNotContain("zoe");
+        softly.assertThat(http.get("/raft/projections").text()).doesNotContain("zoe");
+        softly.assertThat(ctl("status").err()).doesNotContain("\nforged");
+        softly.assertThat(ctl("projections").out()).contains("zoe\\nforged\\u001b[2J");
+        softly.assertThat(ctl("projections", "--json").out()).doesNotContain("\u009b");
+        softly
+            .assertThat(log.list.stream().map(ILoggingEvent::getFormattedMessage))
+            .anyMatch(line -> line.contains("zoe\\nforged"))
+            .noneMatch(line -> line.contains("\nforged"));
+      });
+    } finally {
+      logger.detachAppender(log);
+    }
+    ctl("pause", "keyed").exits(ExitCode.OK);
+    ctl("drop", "keyed", "--yes").exits(ExitCode.OK);
   }
 
   @Test

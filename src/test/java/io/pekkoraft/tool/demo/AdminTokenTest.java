@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -9,6 +10,7 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.node.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.tool.dashboard.Dashboard;
 import io.pekkoraft.tool.dashboard.FaultInjection;
 import java.net.http.HttpRequest.BodyPublishers;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -46,6 +49,9 @@ class AdminTokenTest {
             RaftManagement.route(kit.system()),
             // The token check precedes any use of the null arguments.
             new NodesRoute(null, null).route(),
+            new ShowsRoute(null, null).route(),
+            SalesRoute.of(null),
+            Dashboard.of(kit.system(), group, false, KeyValue::label),
             new PeersRoute(group.admin(), FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
   }
@@ -97,18 +103,37 @@ class AdminTokenTest {
     http.send("POST", "/orders" + path, BodyPublishers.ofString("{}")).isProblem(401);
   }
 
+  @ParameterizedTest
+  @DisplayName("the demos neither change nor show their data without the token")
+  @CsvSource({
+    "PUT, /kv/x",
+    "DELETE, /kv/x",
+    "GET, /kv/x",
+    "GET, /keys",
+    "HEAD, /watch?prefix=",
+    "HEAD, /raft/events",
+    "GET, /shows/hamlet",
+    "HEAD, /shows/hamlet/events",
+    "POST, /shows/hamlet/seats/A1?customer=ann",
+    "DELETE, /shows/hamlet/seats/A1?customer=ann",
+    "GET, /sales",
+    "GET, /demo/nodes"
+  })
+  void dataNeedsToken(String method, String path) {
+    http.send(method, "/orders" + path, BodyPublishers.noBody()).is(401);
+  }
+
   @Test
-  @DisplayName("status and key-value requests need no token")
-  void otherRequestsNeedNoToken() {
-    http.putWithRetries("/orders/kv/x", "1");
-    assertThat(http.get("/orders/kv/x").is(200).text()).isEqualTo("1");
-    http.get("/orders/raft/status").is(200);
+  @DisplayName("the status needs no token")
+  void statusNeedsNoToken() throws Exception {
+    assertThat(awaitValue(() -> http.get("/orders/raft/status"), it -> it.status() == 200).text())
+        .contains("p1");
   }
 
   @Test
   @DisplayName("an admin request with the token is accepted")
   void acceptsToken() {
-    http.putWithRetries("/orders/kv/in-the-snapshot", "1");
+    http.putWithRetries("/orders/kv/in-the-snapshot", "1", "X-Admin-Token", TOKEN);
 
     http.send(
             "POST",

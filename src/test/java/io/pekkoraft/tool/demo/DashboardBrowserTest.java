@@ -76,8 +76,8 @@ class DashboardBrowserTest {
   @BeforeEach
   void visit() {
     browser.resize(1280, 900);
-    browser.visit("http://127.0.0.1:" + binding.localAddress().getPort() + "/");
-    browser.run("sessionStorage.setItem('pekko-raft-token', arguments[0])", TOKEN);
+    browser.visit("about:blank"); // A change of only the fragment would not load the page again.
+    browser.visit("http://127.0.0.1:" + binding.localAddress().getPort() + "/#token=" + TOKEN);
     browser.run(
         """
         window.shownMessages = '';

@@ -67,7 +67,8 @@ class DashboardHttpTest {
 
     private Page(String... headers) throws Exception {
       var request =
-          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + http.port() + "/raft/events"));
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + http.port() + "/raft/events"))
+              .header("X-Admin-Token", HttpTestClient.localToken());
       var response =
           HttpClient.newHttpClient()
               .send(
@@ -277,7 +278,9 @@ class DashboardHttpTest {
     var socket = new Socket();
     socket.setReceiveBufferSize(4096);
     socket.connect(new InetSocketAddress("127.0.0.1", http.port()));
-    var request = "GET /raft/events HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    var request =
+        "GET /raft/events HTTP/1.1\r\nHost: localhost\r\nX-Admin-Token: %s\r\n\r\n"
+            .formatted(HttpTestClient.localToken());
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     var read = new StringBuilder();
     while (read.indexOf("event:hello") < 0) {

@@ -97,7 +97,8 @@ class DashboardRenderingTest {
 
   private void visit(int width) {
     browser.resize(width, 900);
-    browser.visit("http://127.0.0.1:" + http.port() + "/");
+    browser.visit("about:blank"); // A change of only the fragment would not load the page again.
+    browser.visit("http://127.0.0.1:" + http.port() + "/#token=" + HttpTestClient.localToken());
   }
 
   private static String row(String peer) {

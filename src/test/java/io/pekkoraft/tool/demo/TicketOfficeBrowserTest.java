@@ -48,10 +48,12 @@ class TicketOfficeBrowserTest {
 
   private Browser browser;
   private TicketOfficeDemo demo;
+  private Path link;
 
   @BeforeAll
   void serve(@TempDir Path data) {
     browser = Browser.open();
+    link = data.resolve(Launcher.LINK_FILE);
     demo =
         TicketOfficeDemo.start(
             ConfigFactory.parseMap(
@@ -75,7 +77,7 @@ class TicketOfficeBrowserTest {
   @BeforeEach
   void visit() {
     browser.resize(1280, 900);
-    browser.visit("http://127.0.0.1:" + demo.port() + "/");
+    browser.visit(link.toUri().toString());
     browser.await(
         "the page shows the number of sold seats", () -> browser.text("#count").endsWith("sold"));
   }

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
@@ -68,6 +69,7 @@ include "long-timeouts"
   private HttpRequest.Builder requestTo(String path) {
     return HttpRequest.newBuilder(
             URI.create("http://127.0.0.1:" + binding.localAddress().getPort() + path))
+        .header("X-Admin-Token", HttpTestClient.localToken())
         .timeout(Duration.ofSeconds(20));
   }
 

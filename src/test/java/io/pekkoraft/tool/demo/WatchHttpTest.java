@@ -65,6 +65,7 @@ class WatchHttpTest {
     private Watch(String query, String lastEventId) throws IOException {
       var url = URI.create("http://127.0.0.1:" + http.port() + "/watch?" + query).toURL();
       connection = (HttpURLConnection) url.openConnection();
+      connection.setRequestProperty("X-Admin-Token", HttpTestClient.localToken());
       connection.setReadTimeout(60_000);
       connection.setRequestProperty("Accept", "text/event-stream");
       if (lastEventId != null) {

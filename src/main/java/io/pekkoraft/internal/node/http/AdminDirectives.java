@@ -10,6 +10,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
@@ -25,8 +26,8 @@ public abstract class AdminDirectives extends AllDirectives {
 
   /**
    * Matches a POST request that counts as a change, records the request in the {@link AuditLog},
-   * and runs {@code inner} if the request is authorized. If an admin token is configured under
-   * {@code pekko-raft.http}, a request without that token is rejected, normally with status 401.
+   * and runs {@code inner} if the request is authorized. A request without the admin token is
+   * rejected, normally with status 401.
    *
    * <p>The route must be served with an {@link AdminGuard}, as it is when {@link RaftHttp} binds
    * it. Without a guard, the token cannot be checked, and every POST request to this route is
@@ -49,7 +50,7 @@ public abstract class AdminDirectives extends AllDirectives {
    * Management's server can be.
    */
   protected final Route adminRead(Supplier<Route> inner) {
-    return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));
+    return post(() -> withToken(inner));
   }
 
   /**
@@ -60,6 +61,11 @@ public abstract class AdminDirectives extends AllDirectives {
   final Route auditedRead(Supplier<Route> inner) {
     return post(() ->
         extractRequest(request -> AuditLog.WITHOUT_BODY.around(request, () -> adminRead(inner))));
+  }
+
+  /** Runs {@code inner} if the request has the admin token, whatever its method. */
+  public static Route withToken(Supplier<Route> inner) {
+    return Directives.extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner));
   }
 
   /** Responds with status 204 when an action has completed. */
@@ -96,8 +102,8 @@ public abstract class AdminDirectives extends AllDirectives {
     return () -> extractRequest(request -> answer(action.apply(JsonBody.of(request, body))));
   }
 
-  private Route unless(Optional<HttpProblem> refusal, Supplier<Route> inner) {
-    return refusal.map(problem -> complete(problem.response())).orElseGet(inner);
+  private static Route unless(Optional<HttpProblem> refusal, Supplier<Route> inner) {
+    return refusal.map(problem -> Directives.complete(problem.response())).orElseGet(inner);
   }
 
   /**

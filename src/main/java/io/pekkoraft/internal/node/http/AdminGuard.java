@@ -1,13 +1,19 @@
 package io.pekkoraft.internal.node.http;
 
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.settings.TrustedNetwork;
 import io.pekkoraft.internal.core.common.util.Sha256;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.RemoteAddress;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
@@ -34,34 +40,37 @@ final class AdminGuard extends AllDirectives {
   private static final String TOKEN_HEADER = "X-Admin-Token";
 
   private final Optional<AdminToken> token;
-  private final boolean isLoopbackOrHasToken;
+  private final boolean isTransportChecked;
   private final boolean readOnly;
 
   /**
-   * Creates the guard for a server that {@link RaftHttp} has bound. Such a server either has an
-   * admin token or listens only on a loopback address.
+   * Creates the guard for a server that {@link RaftHttp} has bound, and whose address it has
+   * therefore checked.
    *
-   * @param token the token that admin requests must present, or empty if no token is required
+   * @param token the token that admin requests must present, or empty to reject all of them
    */
   AdminGuard(Optional<AdminToken> token) {
     this(token, true, false);
   }
 
-  private AdminGuard(Optional<AdminToken> token, boolean isLoopbackOrHasToken, boolean readOnly) {
+  private AdminGuard(Optional<AdminToken> token, boolean isTransportChecked, boolean readOnly) {
     this.token = token;
-    this.isLoopbackOrHasToken = isLoopbackOrHasToken;
+    this.isTransportChecked = isTransportChecked;
     this.readOnly = readOnly;
   }
 
   /**
    * Creates the guard for a server that this library has not bound, such as that of Pekko
-   * Management. Other machines may be able to reach such a server, so the guard rejects all admin
-   * requests if no token is configured.
+   * Management. The server's address is unknown, so unless the network is trusted, the guard checks
+   * for each request that the token does not cross the network in clear text.
    *
    * @param readOnly whether to reject requests for changes even if they present the token
    */
-  static AdminGuard onOtherServer(Optional<AdminToken> token, boolean readOnly) {
-    return new AdminGuard(token, token.isPresent(), readOnly);
+  static AdminGuard onOtherServer(Config config, boolean readOnly) {
+    return new AdminGuard(
+        HttpSettings.secretOf(config).map(AdminToken::of),
+        TrustedNetwork.isDeclared(config),
+        readOnly);
   }
 
   static boolean guards(HttpRequest request) {
@@ -79,7 +88,8 @@ final class AdminGuard extends AllDirectives {
 
   static Access access(HttpRequest request) {
     var guard = request.getAttribute(KEY).orElseThrow();
-    return new Access(guard.isLoopbackOrHasToken, guard.isLoopbackOrHasToken && !guard.readOnly);
+    var acceptsToken = guard.token.isPresent() && guard.mayCarryToken(request);
+    return new Access(acceptsToken, acceptsToken && !guard.readOnly);
   }
 
   Route around(Route inner) {
@@ -112,8 +122,11 @@ final class AdminGuard extends AllDirectives {
   }
 
   private Optional<HttpProblem> refusalOf(HttpRequest request) {
-    if (!isLoopbackOrHasToken) {
+    if (token.isEmpty()) {
       return Optional.of(tokenNotSet());
+    }
+    if (!mayCarryToken(request)) {
+      return Optional.of(notEncrypted());
     }
     var authorization =
         request
@@ -125,11 +138,34 @@ final class AdminGuard extends AllDirectives {
         .map(required -> unauthorized());
   }
 
+  /**
+   * Most servers do not report the client's address, so a request also counts as local by the host
+   * that the client has addressed. A client that forges this host still needs the token.
+   */
+  private boolean mayCarryToken(HttpRequest request) {
+    return isTransportChecked
+        || request.getUri().getScheme().equals("https")
+        || (new AllowedHosts(Set.of()).isAllowed(request)
+            && request
+                .getAttribute(AttributeKeys.remoteAddress)
+                .flatMap(RemoteAddress::getAddress)
+                .map(InetAddress::isLoopbackAddress)
+                .orElse(true));
+  }
+
+  private static HttpProblem notEncrypted() {
+    return HttpProblem.of(
+        StatusCodes.FORBIDDEN,
+        "This request needs the admin token, which must not cross the network without TLS. Use"
+            + " HTTPS, or connect to 127.0.0.1 on the node's machine. "
+            + TrustedNetwork.ADVICE);
+  }
+
   private static HttpProblem tokenNotSet() {
     return HttpProblem.of(
         StatusCodes.FORBIDDEN,
-        "Other machines may be able to reach this server, so it serves this request only with an"
-            + " admin token. Set pekko-raft.http.admin-token or admin-token-file on this node.");
+        "This request needs the admin token, but this node could not create one in"
+            + " ~/.pekko-raft/admin-token. Set pekko-raft.http.admin-token-file on this node.");
   }
 
   private static HttpProblem readOnly() {
@@ -144,7 +180,8 @@ final class AdminGuard extends AllDirectives {
             StatusCodes.UNAUTHORIZED,
             "This request needs the admin token. Send the header Authorization: Bearer TOKEN. The"
                 + " token is in pekko-raft.http.admin-token on this node, or in the file that"
-                + " pekko-raft.http.admin-token-file names.")
+                + " pekko-raft.http.admin-token-file names. If neither is set, it is in"
+                + " ~/.pekko-raft/admin-token of the user who runs the node.")
         .with(RawHeader.create("WWW-Authenticate", "Bearer realm=\"pekko-raft\""));
   }
 
@@ -160,12 +197,6 @@ final class AdminGuard extends AllDirectives {
    * compares digests in constant time.
    */
   static final class AdminToken {
-    /**
-     * Matches a valid token: the bearer token syntax of RFC 6750 §2.1, with 16 to 512 characters
-     * before any padding.
-     */
-    private static final Pattern VALID = Pattern.compile("[A-Za-z0-9._~+/-]{16,512}=*");
-
     private static final Pattern BEARER = Pattern.compile("(?i:bearer) +(\\S+) *");
 
     private final byte[] digest;
@@ -174,25 +205,7 @@ final class AdminGuard extends AllDirectives {
       this.digest = digest;
     }
 
-    /**
-     * Creates a token from the configured secret.
-     *
-     * @throws IllegalArgumentException if the secret is not a valid token. The exception message
-     *     does not contain the secret
-     */
     static AdminToken of(String secret) {
-      if (!VALID.matcher(secret).matches()) {
-        var length = secret.replaceFirst("=+$", "").length();
-        var violation =
-            length < 16 || length > 512
-                ? "has " + length + " characters, but needs 16 to 512, not counting = at its end"
-                : "may only have letters, digits and ._~+/-, and = at its end";
-        throw new IllegalArgumentException(
-            "The admin token "
-                + violation
-                + ". Put the output of `openssl rand -hex 32` into pekko-raft.http.admin-token, or"
-                + " into the file that pekko-raft.http.admin-token-file names.");
-      }
       return new AdminToken(sha256(secret));
     }
 

@@ -13,9 +13,9 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Protects an HTTP server against DNS rebinding if the server has no admin token (the secret that
- * admin requests must present). A request is rejected if its {@code Host} header is not a loopback
- * name, a loopback address or a configured host name.
+ * Protects an HTTP server against DNS rebinding where a route needs no admin token. A request is
+ * rejected if its {@code Host} header is not a loopback name, a loopback address or a configured
+ * host name.
  *
  * <p>In a DNS rebinding attack, the host name of an attacker's web page resolves to 127.0.0.1, so
  * the browser lets the page send requests to this server. The {@code Host} header of those requests
@@ -80,7 +80,7 @@ final class AllowedHosts extends AllDirectives {
   private static HttpProblem refusal(HttpRequest request) {
     return HttpProblem.of(
         StatusCodes.MISDIRECTED_REQUEST,
-        "This server has no admin token, so it does not answer requests for the host \""
+        "This server does not answer requests for the host \""
             + request.getHeader("Host").map(HttpHeader::value).orElse("")
             + "\". If that is a name of this server, add it without the port to"
             + " pekko-raft.http.allowed-hosts on this node, or set pekko-raft.http.admin-token.");

@@ -72,8 +72,7 @@ public final class NodeRoutes extends AllDirectives {
             pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::placement),
             pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::eventStore),
             pathPrefixTest(PathMatchers.segment("raft").slash("projections"), this::eventStore));
-    var guard =
-        AdminGuard.onOtherServer(HttpSettings.tokenOf(system.settings().config()), readOnly);
+    var guard = AdminGuard.onOtherServer(system.settings().config(), readOnly);
     var guarded =
         RaftHttp.withErrorsAndBodyLimit(
             new CrossOriginGuard().around(guard.around(routes)), MAX_BODY_BYTES);

@@ -38,10 +38,10 @@ import org.apache.pekko.http.javadsl.server.Route;
  *
  * <p>{@code GET /raft/projections} lists all projections. It does not require the admin token (a
  * shared secret under {@code pekko-raft.http}), so its response omits texts that could reveal
- * application data, such as exception messages. The other routes use POST, are under {@code
- * /raft/projections/}, identify the projection by the query parameter {@code name}, and require the
- * admin token, if one is configured. Row keys are sent in the body, because they may be personal
- * data and proxies log URLs.
+ * application data, such as exception messages, and without the token also the keys of instances.
+ * The other routes use POST, are under {@code /raft/projections/}, identify the projection by the
+ * query parameter {@code name}, and require the admin token. Row keys are sent in the body, because
+ * they may be personal data and proxies log URLs.
  *
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field, and
  * the typical error status or the purpose:
@@ -106,7 +106,7 @@ final class ProjectionsRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("projections"),
         () ->
             concat(
-                pathEnd(() -> get(() -> answer(monitor.overview()))),
+                pathEnd(() -> get(this::overview)),
                 path("status", () -> adminRead(status)),
                 path("pause", () -> adminPost(change(PauseRequest.class, this::pause))),
                 path("resume", () -> adminPost(change(PauseRequest.class, this::resume))),
@@ -123,6 +123,11 @@ final class ProjectionsRoute extends AdminDirectives {
                 path("rows", () -> adminRead(named(RowsRequest.class, this::rows))),
                 path("row", () -> adminRead(named(RowRequest.class, this::row))),
                 path("delete-row", () -> adminPost(AuditLog.WITHOUT_BODY, deleteRow))));
+  }
+
+  private Route overview() {
+    return extractRequest(
+        request -> answer(monitor.overview().thenApply(StatusRedaction.of(request)::projections)));
   }
 
   private CompletionStage<?> pause(String name, PauseRequest request) {

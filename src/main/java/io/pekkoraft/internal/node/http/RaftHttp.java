@@ -8,6 +8,7 @@ import io.pekkoraft.internal.core.transport.tls.TlsSettings;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -94,8 +95,7 @@ public final class RaftHttp {
   /**
    * Starts a server for the given route. The server uses the settings of {@code pekko.http.server},
    * except for a few that the routes depend on. {@code pekko-raft.tls} configures TLS with client
-   * certificates. {@code pekko-raft.http} configures the admin token, and the host names that are
-   * allowed if there is no token.
+   * certificates. {@code pekko-raft.http} configures the admin token, and the allowed host names.
    *
    * <p>The server also serves {@code /metrics} and the health checks under {@code /health}. If
    * {@code pekko-raft.http.probes-port} is set, a second server on that port serves only the
@@ -109,11 +109,11 @@ public final class RaftHttp {
    *     port, and the root cause of the failure gives the reason. For the probes port, the cause is
    *     a {@link ProbesBindException}
    * @throws IllegalArgumentException if a setting is invalid, or if other machines may be able to
-   *     reach {@code host} and there is no admin token
+   *     reach {@code host} without TLS on a network that is not declared as trusted
    */
   public static CompletionStage<ServerBinding> bind(
       ActorSystem<?> system, String host, int port, Route route, long maxBodyBytes) {
-    var access = HttpSettings.of(system.settings().config()).requireTokenUnlessLoopback(host);
+    var access = HttpSettings.of(system.settings().config()).requireClosed(host);
     var monitoring = new MonitoringRoute(system).route();
     var allRoutes = Directives.concat(route, monitoring);
     var guardedRoutes =
@@ -185,5 +185,12 @@ public final class RaftHttp {
     return TlsSettings.of(system.settings().config()).filter(TlsSettings::http).isPresent()
         ? "https"
         : "http";
+  }
+
+  /**
+   * Returns the admin token of this actor system's servers, or empty if it could not be created.
+   */
+  public static Optional<String> adminSecret(ActorSystem<?> system) {
+    return HttpSettings.secretOf(system.settings().config());
   }
 }

@@ -3,6 +3,10 @@ package io.pekkoraft.internal.node.http;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
+import io.pekkoraft.admin.ProjectionStatus.Listing;
+import io.pekkoraft.admin.ProjectionStatus.Rebuild;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreDrill;
@@ -10,10 +14,12 @@ import io.pekkoraft.internal.core.common.values.ArchiveStatusValue;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.core.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
@@ -100,6 +106,45 @@ record StatusRedaction(boolean isActive) {
         it.lastBackup().map(this::backup),
         it.archive().map(this::archive),
         problems(it.problems()));
+  }
+
+  /** Numbers the keys of instances and partitions, which may be tags or other data. */
+  Listing projections(Listing it) {
+    var shown = it.projections().stream().map(this::projection).toList();
+    return isActive ? new Listing(shown, it.silentGroups(), it.silentNodes()) : it;
+  }
+
+  private ProjectionStatus projection(ProjectionStatus it) {
+    var instances = new ArrayList<Instance>();
+    it.instances().forEach(each -> instances.add(withKey(each, "#" + (instances.size() + 1))));
+    var partitions = new TreeMap<String, String>();
+    it.partitionOffsets().values().forEach(at -> partitions.put("#" + (partitions.size() + 1), at));
+    return new ProjectionStatus(
+        it.name(),
+        it.state(),
+        it.view(),
+        instances,
+        it.skipped(),
+        partitions,
+        it.rebuild().map(this::rebuild),
+        it.gap(),
+        it.heldBack());
+  }
+
+  private Rebuild rebuild(Rebuild it) {
+    return new Rebuild(
+        projection(it.progress()), it.waitsFor(), it.frozen(), it.abandonedSwitches());
+  }
+
+  private static Instance withKey(Instance it, String key) {
+    return new Instance(
+        key,
+        it.state(),
+        it.nodes(),
+        it.offset(),
+        it.lagMillis(),
+        it.failuresInARow(),
+        it.lastFailure());
   }
 
   private ClusterStatus.Node node(ClusterStatus.Node it) {

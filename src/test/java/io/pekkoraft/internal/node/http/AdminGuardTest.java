@@ -6,12 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Optional;
+import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.RemoteAddress;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,14 +45,54 @@ class AdminGuardTest {
     var request = HttpRequest.POST("/raft/transfer");
     assertThat(AdminGuard.refusal(request).orElseThrow().status())
         .isEqualTo(StatusCodes.INTERNAL_SERVER_ERROR);
-    assertThat(AdminGuard.refusal(new AdminGuard(Optional.empty()).addTo(request))).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a node that could not create a token rejects all admin requests")
+  void withoutAnyToken() {
+    var request = new AdminGuard(Optional.empty()).addTo(HttpRequest.POST("/raft/transfer"));
+    assertThat(AdminGuard.refusal(request).orElseThrow().status()).isEqualTo(StatusCodes.FORBIDDEN);
+  }
+
+  @Test
+  @DisplayName("a created token is random, private, and the same at the next start")
+  void createdToken() throws IOException {
+    var file = directory.resolve("home/admin-token");
+    var secret = AdminSecret.readOrCreate(file);
+    assertThat(secret).hasSize(64).isEqualTo(AdminSecret.readOrCreate(file));
+    assertThat(AdminSecret.readOrCreate(directory.resolve("other"))).isNotEqualTo(secret);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
+  }
+
+  @ParameterizedTest
+  @DisplayName("another server accepts the token only over TLS, loopback or a trusted network")
+  @CsvSource({
+    "http, 127.0.0.1, 127.0.0.1, off, true",
+    "https, shop-0, 10.1.2.3, off, true",
+    "http, shop-0, 10.1.2.3, on, true",
+    "http, shop-0, , off, false",
+    "http, localhost, 10.1.2.3, off, false"
+  })
+  void otherServer(String scheme, String host, String client, String trusted, boolean isAccepted) {
+    var settings = "pekko-raft { http.admin-token = %s, trusted-network = %s }";
+    var guard = AdminGuard.onOtherServer(config(settings.formatted(SECRET, trusted)), false);
+    var request =
+        HttpRequest.POST(scheme + "://" + host + "/raft/transfer")
+            .addHeader(RawHeader.create("Host", host))
+            .addHeader(RawHeader.create("X-Admin-Token", SECRET));
+    if (client != null) {
+      var address = RemoteAddress.create(InetAddress.ofLiteral(client));
+      request = request.addAttribute(AttributeKeys.remoteAddress, address);
+    }
+    assertThat(AdminGuard.refusal(guard.addTo(request)).isEmpty()).isEqualTo(isAccepted);
   }
 
   @Test
   @DisplayName("the token from the settings or a file is accepted, and any other is rejected")
   void tokens() throws IOException {
     var inline = "pekko-raft.http.admin-token = \"" + SECRET + "\"";
-    var file = Files.writeString(directory.resolve("token"), SECRET + "\n");
+    var file = Files.writeString(directory.resolve("token"), "\uFEFF" + SECRET + "\r\n");
     var inFile = "pekko-raft.http.admin-token-file = \"" + file + "\"";
     for (var settings : new String[] {inline, inFile}) {
       assertThat(isAccepted(settings, "Bearer " + SECRET)).isTrue();
@@ -110,22 +155,21 @@ class AdminGuardTest {
   }
 
   @ParameterizedTest
-  @DisplayName("the server needs a token unless it listens on a loopback address")
+  @DisplayName("the server needs TLS or a trusted network unless it listens on a loopback address")
   @CsvSource({
     "127.0.0.1, true", "::1, true", "localhost, true", "127.8.8.8, true",
     "0.0.0.0, false", "::, false", "10.1.2.3, false", "192.168.0.1, false"
   })
-  void tokenUnlessLoopback(String host, boolean isLoopback) {
-    var withoutToken = HttpSettings.of(config(""));
+  void closedUnlessLoopback(String host, boolean isLoopback) {
+    var plain = HttpSettings.of(config("pekko-raft.http.admin-token = " + SECRET));
     if (isLoopback) {
-      assertThat(withoutToken.requireTokenUnlessLoopback(host)).isSameAs(withoutToken);
+      assertThat(plain.requireClosed(host)).isSameAs(plain);
     } else {
-      assertThatThrownBy(() -> withoutToken.requireTokenUnlessLoopback(host))
+      assertThatThrownBy(() -> plain.requireClosed(host))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(host)
-          .hasMessageContaining("pekko-raft.http.admin-token");
+          .hasMessageContaining("pekko-raft.trusted-network = on");
     }
-    HttpSettings.of(config("pekko-raft.http.admin-token = " + SECRET))
-        .requireTokenUnlessLoopback(host);
+    HttpSettings.of(config("pekko-raft.trusted-network = on")).requireClosed(host);
   }
 }

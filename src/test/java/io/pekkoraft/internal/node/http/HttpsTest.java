@@ -176,18 +176,9 @@ class HttpsTest {
   }
 
   @Test
-  @DisplayName(
-      "without a token, a server on an address that other machines can reach does not start")
-  void refusesToStart() {
-    var withoutToken = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
-    try {
-      assertThatThrownBy(() ->
-              RaftHttp.bind(
-                  withoutToken.system(), "0.0.0.0", 0, Directives.reject(), MAX_BODY_BYTES))
-          .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("admin-token");
-    } finally {
-      withoutToken.shutdownTestKit();
-    }
+  @DisplayName("with TLS, the server may listen beyond loopback on any network")
+  void mayListenAnywhere() {
+    var settings = HttpSettings.of(kit.system().settings().config());
+    assertThat(settings.requireClosed("0.0.0.0")).isSameAs(settings);
   }
 }

@@ -15,6 +15,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.pekkoraft.internal.core.common.settings.TrustedNetwork;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.transport.NodeMessage;
@@ -69,6 +70,7 @@ public final class TcpTransport implements NodeTransport {
   private final long uid;
   private final TcpSettings settings;
   private final InetSocketAddress bindAddress;
+  private final boolean isNetworkTrusted;
   private final Optional<SocketAddress> localAddress;
   private final Optional<NodeTls> tls;
   private final FrameFormat format;
@@ -106,6 +108,7 @@ public final class TcpTransport implements NodeTransport {
     this.settings = settings;
     settings.port(self); // Throws if the port that other nodes would connect to is out of range.
     this.bindAddress = settings.bindAddress(system.settings().config(), self);
+    this.isNetworkTrusted = TrustedNetwork.isDeclared(system.settings().config());
     this.localAddress = TcpSettings.localAddress(system.settings().config());
     this.format = new FrameFormat(new NodeMessageSerializer(system));
     this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
@@ -117,6 +120,17 @@ public final class TcpTransport implements NodeTransport {
 
   @Override
   public void start(Listener listener) {
+    // An unresolved address fails below, with the reason.
+    if (!isNetworkTrusted && !bindAddress.isUnresolved() && isOpenToAnyone()) {
+      disconnect();
+      throw new IllegalArgumentException(
+          "This node would listen on "
+              + bindAddress.getHostString()
+              + " without mutual TLS, so any process that reaches it could read and delete all"
+              + " data. Turn on mutual TLS as docs/operations/security.md describes, or set"
+              + " pekko.remote.artery.canonical.hostname to 127.0.0.1. "
+              + TrustedNetwork.ADVICE);
+    }
     this.listener = listener;
     var bootstrap = new ServerBootstrap();
     tls.map(SessionCheckHandler::acceptor).ifPresent(bootstrap::handler);
@@ -143,13 +157,6 @@ public final class TcpTransport implements NodeTransport {
           bindFuture.cause());
     }
     channels.add(bindFuture.channel());
-    if (isOpenToAnyone()) {
-      LOG.warn(
-          "The port {} of Pekko Raft has no mutual TLS, so any process that reaches it can read and"
-              + " delete all data. Turn on mutual TLS for Artery, which this port then uses too:"
-              + " see docs/operations/security.md",
-          bindAddress);
-    }
   }
 
   @Override

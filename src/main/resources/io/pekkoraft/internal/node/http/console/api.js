@@ -9,6 +9,18 @@ const STATUS_TIMEOUT_MILLIS = 8000;
 
 let tokenDialog = null;
 
+// A link can pass the token in its fragment, which the browser sends to no server.
+if (location.hash.startsWith('#token=')) {
+  sessionStorage.setItem(TOKEN, location.hash.slice('#token='.length));
+  history.replaceState(null, '', location.pathname + location.search);
+}
+
+/** Returns a link that passes this tab's token on to the page of another node. */
+export function withToken(url) {
+  const token = sessionStorage.getItem(TOKEN);
+  return token ? `${url}#token=${token}` : url;
+}
+
 function headers(more = {}) {
   const token = sessionStorage.getItem(TOKEN);
   return token ? { ...more, 'X-Admin-Token': token } : more;
@@ -53,7 +65,7 @@ function createTokenDialog() {
   return el('dialog', { id: 'token-dialog', 'aria-labelledby': 'token-title' },
     el('form', { method: 'dialog', id: 'token-form' },
       el('h2', { id: 'token-title' }, 'Admin token'),
-      el('p', { class: 'muted' }, 'This node requires the admin token for changes and for the application\'s data. The token is kept until you close this tab, and is only sent to this node.'),
+      el('p', { class: 'muted' }, 'This node requires the admin token for changes and for the application\'s data. Unless a token is configured, it is in ~/.pekko-raft/admin-token on the node\'s machine. It is kept until you close this tab.'),
       el('label', { for: 'token' }, 'Token'),
       el('input', { id: 'token', type: 'password', required: true, autocomplete: 'off' }),
       el('div', { class: 'buttons' },
@@ -62,7 +74,7 @@ function createTokenDialog() {
 }
 
 /** Sends a request, and repeats it with a token if the node requires one. */
-async function send(path, options) {
+export async function send(path, options) {
   const response = await fetch(path, { ...options, headers: headers(options.headers) });
   if (response.status === 401 && await askForToken()) {
     return fetch(path, { ...options, headers: headers(options.headers) });

@@ -29,7 +29,7 @@ export function offerEntities({ eventStore, access, condition }) {
   $('entities-card').hidden = !eventStore;
   $('lookup').hidden = !access.payloads;
   if (!access.payloads) {
-    text($('lookup-note'), 'This server shows entities only with an admin token. Set pekko-raft.http.admin-token on the node.');
+    text($('lookup-note'), 'Entities need the admin token, which this server accepts only over HTTPS, on a loopback address, or with pekko-raft.trusted-network = on.');
   } else if (eventStore && condition !== listedAt) { // Listing reads from all groups, so repeat it only on a change.
     listedAt = condition;
     listNamespaces();

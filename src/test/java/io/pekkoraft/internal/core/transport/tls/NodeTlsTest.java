@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.transport.tls;
 import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ConnectedNodes;
@@ -236,6 +237,35 @@ class NodeTlsTest {
                     + KEY_STORE
                     + "require-mutual-authentication = off"))
         .isTrue();
+  }
+
+  @Test
+  @DisplayName("a node listens beyond loopback only with mutual TLS or on a trusted network")
+  void refusesOpenPort() {
+    var oneWay = keyStore("n1") + KEY_STORE + "require-mutual-authentication = off";
+    for (var open : List.of("", oneWay)) {
+      assertThat(failureToListen(open)).hasMessageContaining("pekko-raft.trusted-network = on");
+    }
+    for (var allowed : List.of(keyStore("n1"), "pekko-raft.trusted-network = on")) {
+      assertThat(failureToListen(allowed)).hasMessageContaining("Can't listen on 192.0.2.1");
+    }
+  }
+
+  /** No machine has this address (RFC 5737), so even an allowed start opens no port. */
+  private static Throwable failureToListen(String settings) {
+    var config = ConfigFactory.parseString(settings).withFallback(ConfigFactory.load());
+    var kit = ActorTestKit.create(config);
+    try {
+      var transport =
+          new TcpTransport(
+              (ExtendedActorSystem) kit.system().classicSystem(),
+              new Address("pekko", "nodes", "192.0.2.1", 7400),
+              1,
+              TcpSettings.of(config));
+      return catchThrowable(() -> transport.start(null));
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 
   /** Does not start the transport, so that no port is opened. */
