@@ -18,6 +18,7 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import io.pekkoraft.internal.core.common.settings.TrustedNetwork;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import io.pekkoraft.internal.core.transport.NodeMessageSerializer;
 import io.pekkoraft.internal.core.transport.NodeTransport;
@@ -94,6 +95,7 @@ public final class TcpTransport implements NodeTransport {
   private final AtomicBoolean isClosed = new AtomicBoolean();
   private final ProcessEndDetector processEndDetector =
       new ProcessEndDetector(node -> this.listener.processEnded(node));
+  private final HelloExchange hellos;
   private volatile Listener listener;
 
   /**
@@ -105,6 +107,7 @@ public final class TcpTransport implements NodeTransport {
   public TcpTransport(ExtendedActorSystem system, Address self, long uid, TcpSettings settings) {
     this.self = self.toString();
     this.uid = uid;
+    this.hellos = new HelloExchange(this.self);
     this.settings = settings;
     settings.port(self); // Throws if the port that other nodes would connect to is out of range.
     this.bindAddress = settings.bindAddress(system.settings().config(), self);
@@ -197,7 +200,8 @@ public final class TcpTransport implements NodeTransport {
             format,
             new FrameAssembler(settings.maxFrameBytes()),
             listener,
-            processEndDetector);
+            processEndDetector,
+            hellos);
     pipeline.addLast(
         new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
         new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
@@ -342,9 +346,8 @@ public final class TcpTransport implements NodeTransport {
   }
 
   private void sendHello(Address node, Channel channel, OutboundConnection connection) {
-    var hello = new HelloFrame(self, node.toString());
     channel
-        .writeAndFlush(FrameFormat.write(HelloFrame.TYPE, hello.toBytes()))
+        .writeAndFlush(hellos.frameFor(node))
         .addListener((ChannelFuture writeFuture) -> {
           if (writeFuture.isSuccess()) {
             processEndDetector.outboundConnected(node);
@@ -373,6 +376,16 @@ public final class TcpTransport implements NodeTransport {
         node,
         settings.uncheckedPort(node),
         reason);
+  }
+
+  @Override
+  public void advertise(int activeFormat) {
+    hellos.advertise(activeFormat, outbound);
+  }
+
+  @Override
+  public Optional<NodeFormats> formatsOf(Address node) {
+    return hellos.of(node);
   }
 
   @Override
