@@ -12,5 +12,9 @@ package io.pekkoraft;
  * annotations. The keys of a map may be strings, numbers, enums, UUIDs or times. A field that is
  * declared as {@code Set} or {@code Map} keeps its iteration order. The settings of Pekko's {@code
  * jackson-cbor} serializer apply, including its modules and migrations.
+ *
+ * <p>A command, query, event, state or row that would be read back as a different value is rejected
+ * when it is written, and stored data in which a field appears to have been renamed is rejected
+ * when it is read. Both errors name the field.
  */
 public interface CborSerializable {}

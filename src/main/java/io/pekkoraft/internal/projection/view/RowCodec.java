@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
@@ -108,7 +109,10 @@ final class RowCodec<R> {
       // Skip the checked cast for a primitive row type, such as Scala's classOf[Long], because the
       // decoded value is boxed.
       @SuppressWarnings("unchecked")
-      var row = (R) CompletionStages.await(serializer.decode(payload));
+      var row =
+          (R)
+              CompletionStages.await(
+                  MissingTypeIds.readAsDefault(() -> serializer.decode(payload)));
       return table.rowType().isPrimitive() ? row : table.rowType().cast(row);
     } catch (Exception e) {
       throw new RowFault.Unreadable(

@@ -3,7 +3,8 @@ package io.pekkoraft.internal.store.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.core.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
@@ -14,6 +15,7 @@ import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.internal.store.Payload;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -45,18 +47,26 @@ public final class PayloadCodec {
 
   /**
    * Serializes a value, and normally checks that it can be deserialized again, because the payload
-   * becomes the only copy of the value. This method does not block while an {@code AsyncSerializer}
-   * is working.
+   * becomes the only copy of the value. A {@code CborSerializable} must also come back unchanged.
+   * This method does not block while an {@code AsyncSerializer} is working.
    *
    * @return the payload. The future fails with {@link CommandRefused} if the serialization or the
    *     check fails
    */
   public CompletableFuture<Payload> encodeAsync(Object value) {
-    return encodeAsync(value, readBack -> {});
+    return encodeAsync(value, readBack -> requireKept(value, readBack));
+  }
+
+  private void requireKept(Object value, Object readBack) {
+    try {
+      RoundTrip.requireKept(serialization.findSerializerFor(value), value, () -> readBack);
+    } catch (RoundTripException e) {
+      throw new CompletionException(e);
+    }
   }
 
   /**
-   * Serializes and checks a value like {@link #encodeAsync(Object)}, and also passes the
+   * Serializes a value like {@link #encodeAsync(Object)}, but leaves the comparison with the
    * deserialized copy to a callback.
    *
    * @param onReadBack receives the deserialized copy of the value. It is not called if the value's
@@ -68,11 +78,13 @@ public final class PayloadCodec {
           var described = new ApplicationFailure(ExceptionCauses.unwrapped(failure));
           throw new CommandRefused(
               CommandRefused.Reason.NOT_SERIALIZABLE,
-              value.getClass().getName()
-                  + " can't be serialized and read back ("
-                  + described.getMessage()
-                  + "). Make it a record that implements CborSerializable, or bind a serializer"
-                  + " to its class.",
+              RoundTripException.messageOr(
+                  described.getCause(),
+                  value.getClass().getName()
+                      + " can't be serialized and read back ("
+                      + described.getMessage()
+                      + "). Make it a record that implements CborSerializable, or bind a serializer"
+                      + " to its class."),
               described.getCause());
         });
   }
@@ -101,7 +113,7 @@ public final class PayloadCodec {
    * receive the same rounded values.
    */
   public Optional<String> differenceOfRow(Object row, Object readBack) {
-    return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
+    return RoundTrip.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
   }
 
   /**

@@ -100,9 +100,9 @@ public final class ReadBackComparison {
   /**
    * The purpose of a comparison, which determines how strict it is. {@code REPORT} is the
    * strictest, and is used by {@link #difference(Serializer, Object, Object)}. {@code STATE}
-   * decides whether the state of a state machine is rejected, and {@code ROW} does the same for a
-   * row of a view. {@link #differenceOfState} and {@link #differenceOfRow} describe which
-   * differences these two tolerate.
+   * decides whether the state of a state machine is rejected, {@code ROW} does the same for a row
+   * of a view, and {@code VALUE} for a request or a value of the journal. {@link
+   * #differenceOfState} and {@link #differenceOfRow} describe which differences these two tolerate.
    *
    * <p>If a state or a row uses the application's own binding to a Jackson serializer instead of
    * {@code CborSerializable}, {@code STATE} and {@code ROW} tolerate differences in collections
@@ -112,7 +112,11 @@ public final class ReadBackComparison {
   private enum Purpose {
     REPORT,
     STATE,
-    ROW
+    ROW,
+    VALUE,
+
+    /** Like {@code VALUE}, but see {@link #differenceOfTimer}. */
+    TIMER
   }
 
   private ReadBackComparison(SerializerProvider serializers, Purpose purpose, boolean isOfMarker) {
@@ -156,6 +160,25 @@ public final class ReadBackComparison {
   public static Optional<String> differenceOfRow(
       Serializer serializer, Object written, @Nullable Object read) {
     return difference(serializer, written, read, Purpose.ROW);
+  }
+
+  /**
+   * Like {@link #difference(Serializer, Object, Object)}, but an {@code EnumSet} or {@code EnumMap}
+   * may be read back as an ordinary collection, which is equal and has the same order.
+   */
+  static Optional<String> differenceOfValue(
+      Serializer serializer, Object written, @Nullable Object read) {
+    return difference(serializer, written, read, Purpose.VALUE);
+  }
+
+  /**
+   * Like {@link #differenceOfValue}, but ignores the order of sets and maps. Every peer must get
+   * the same result, although a set from the state may be ordered only on a peer that loaded a
+   * snapshot.
+   */
+  static Optional<String> differenceOfTimer(
+      Serializer serializer, Object written, @Nullable Object read) {
+    return difference(serializer, written, read, Purpose.TIMER);
   }
 
   private static Optional<String> difference(
@@ -209,6 +232,14 @@ public final class ReadBackComparison {
       var isVisited = composite.mayFormCycle() && !visited.add(written);
       return isVisited ? Optional.empty() : compareParts(composite, other);
     }
+    if (written instanceof Record
+        && written.getClass() == read.getClass()
+        && !written.equals(read)) {
+      // The equals method of a record compares arrays by identity.
+      var difference =
+          compareParts(ValueShape.ofComponents(written), ValueShape.ofComponents(read));
+      return difference.map(_ -> " changes to another " + typeOf(read));
+    }
     if (HAS_EQUALS.get(written.getClass())) {
       return compareWithEquals(written, read);
     }
@@ -224,11 +255,19 @@ public final class ReadBackComparison {
 
   private Optional<String> compareContainers(
       Object written, Container original, Object read, Container copy) {
+    if (purpose == Purpose.TIMER) {
+      return lostBehavior(written, read)
+          .or(() -> compareElements(original, copy, written instanceof List))
+          .or(() -> lostSet(written, read))
+          .or(() -> compareAddedFields(written, read));
+    }
     if (isOfMarker || purpose == Purpose.REPORT) {
       return lostBehavior(written, read)
           .or(() -> compareElements(original, copy, original.isOrdered()))
           .or(() -> lostOrder(written, original, read, copy))
-          .or(() -> lostEnumCollection(written, read));
+          .or(() -> lostEnumCollection(written, read))
+          .or(() -> lostSet(written, read))
+          .or(() -> compareAddedFields(written, read));
     }
     var comparesOrder = original.isOrdered() && IterationOrder.isSequence(written);
     if (purpose == Purpose.ROW) {
@@ -238,6 +277,26 @@ public final class ReadBackComparison {
         .or(() ->
             compareElements(
                 original, copy, comparesOrder || IterationOrder.isLinkedOrSorted(written)));
+  }
+
+  /** Reports a set that is read back as a list, as in a field of type {@code Collection}. */
+  private Optional<String> lostSet(Object written, Object read) {
+    return isOfMarker && written instanceof Set && !(read instanceof Set)
+        ? otherType(written, read)
+        : Optional.empty();
+  }
+
+  /** Compares the fields that a subclass adds to a JDK collection, which Jackson does not write. */
+  private Optional<String> compareAddedFields(Object written, Object read) {
+    if (!isOfMarker
+        || isOfJdk(written)
+        || !(ValueShape.ofAddedFields(written) instanceof Composite added)) {
+      return Optional.empty();
+    }
+    return written.getClass() == read.getClass()
+            && ValueShape.ofAddedFields(read) instanceof Composite copy
+        ? compareParts(added, copy)
+        : otherType(written, read);
   }
 
   /**
@@ -250,7 +309,7 @@ public final class ReadBackComparison {
    * does not apply to a row of a view, because all readers of a row see the same stored copy.
    */
   private Optional<String> lostEnumCollection(Object written, Object read) {
-    if (!isOfMarker || purpose == Purpose.ROW) {
+    if (!isOfMarker || purpose == Purpose.ROW || purpose == Purpose.VALUE) {
       return Optional.empty();
     }
     return Stream.<Class<?>>of(EnumSet.class, EnumMap.class)
@@ -443,7 +502,9 @@ public final class ReadBackComparison {
         hash = 31 * hash + hashOf(part.value());
       }
     } else if (shape instanceof Scalar
-        || shape instanceof Opaque && HAS_EQUALS.get(value.getClass())) {
+        || shape instanceof Opaque
+            && !(value instanceof Record)
+            && HAS_EQUALS.get(value.getClass())) {
       hash = Objects.hashCode(value);
     }
     return DigestGenerator.mix(hash);

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.common.digest;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.io.NotSerializableException;
 import java.lang.reflect.Modifier;
@@ -14,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +51,9 @@ public final class RoundTrip {
    */
   private static final int MAX_PATH_STEPS = 12;
 
+  private static final Pattern CHANGED_TIME =
+      Pattern.compile(" changes to another (\\w*Time|Timestamp|Instant|Date)$");
+
   private static final Logger LOG = LoggerFactory.getLogger(RoundTrip.class);
 
   private static final Set<Class<?>> WARNED_CLASSES =
@@ -68,6 +74,54 @@ public final class RoundTrip {
     if (difference.isPresent()) {
       throw changed(written, difference.get());
     }
+  }
+
+  /**
+   * Checks a value that is about to be accepted, such as a command or an event. Does nothing if the
+   * value's class cannot lose data, or if the application has bound the class to a serializer
+   * itself.
+   *
+   * @param readBack returns the deserialized copy, and is called only if the copy is needed
+   * @throws RoundTripException if the copy differs from the value
+   */
+  public static void requireKept(
+      Serializer serializer, Object written, Supplier<@Nullable Object> readBack)
+      throws RoundTripException {
+    if (serializer instanceof CborValueSerializer) {
+      var difference =
+          unlessLossless(
+              serializer,
+              written,
+              () -> ReadBackComparison.differenceOfValue(serializer, written, readBack.get()));
+      if (difference.isPresent()) {
+        throw changed(written, difference.get());
+      }
+    }
+  }
+
+  /**
+   * Describes how the command of a timer differs from its copy. Unlike {@link #requireKept}, the
+   * result does not depend on earlier values, so that it is the same on all peers.
+   */
+  public static Optional<String> changeOfTimer(
+      Serializer serializer, Object command, @Nullable Object read) {
+    return serializer instanceof CborValueSerializer
+        ? ReadBackComparison.differenceOfTimer(serializer, command, read)
+            .map(it -> changed(command, it).getMessage())
+        : Optional.empty();
+  }
+
+  /** Like {@link ReadBackComparison#differenceOfRow}, but skips a class that cannot lose data. */
+  public static Optional<String> differenceOfRow(Serializer serializer, Object row, Object read) {
+    return unlessLossless(
+        serializer, row, () -> ReadBackComparison.differenceOfRow(serializer, row, read));
+  }
+
+  private static Optional<String> unlessLossless(
+      Serializer serializer, Object written, Supplier<Optional<String>> comparison) {
+    return serializer instanceof CborValueSerializer own
+        ? own.losslessTypes().difference(written.getClass(), comparison)
+        : comparison.get();
   }
 
   /**
@@ -102,7 +156,12 @@ public final class RoundTrip {
    * value} and its deserialized copy.
    */
   public static RoundTripException changed(Object value, String difference) {
-    return failure(value, "is read back as a different value: " + difference, null);
+    var hint =
+        CHANGED_TIME.matcher(difference).find()
+            ? ". If a @JsonFormat omits a part of the time, such as its zone or its fraction of a"
+                + " second, extend the pattern, or remove that part in the constructor"
+            : "";
+    return failure(value, "is read back as a different value: " + difference + hint, null);
   }
 
   /**

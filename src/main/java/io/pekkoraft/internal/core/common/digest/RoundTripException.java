@@ -12,4 +12,9 @@ public final class RoundTripException extends IOException {
   RoundTripException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
+
+  /** Returns the message of {@code failure} if it is of this class, and otherwise {@code other}. */
+  public static String messageOr(@Nullable Throwable failure, String other) {
+    return failure instanceof RoundTripException ? String.valueOf(failure.getMessage()) : other;
+  }
 }

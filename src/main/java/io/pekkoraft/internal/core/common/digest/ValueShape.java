@@ -1,11 +1,14 @@
 package io.pekkoraft.internal.core.common.digest;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,6 +21,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import scala.Product;
 import scala.jdk.javaapi.CollectionConverters;
@@ -158,7 +162,7 @@ sealed interface ValueShape {
       var parts = new ArrayList<Part>();
       for (var properties = bean.properties(); properties.hasNext(); ) {
         if (properties.next() instanceof BeanPropertyWriter property && !property.isVirtual()) {
-          parts.add(new Part("." + property.getName(), property.getMember().getValue(value)));
+          parts.add(new Part("." + property.getName(), valueOf(property, value)));
         }
       }
       return new Composite(value.getClass(), parts, bean.usesObjectId());
@@ -166,6 +170,70 @@ sealed interface ValueShape {
       // Jackson cannot create a serializer for this class. It can still have written the value,
       // with a custom serializer that is set on the property that holds the value.
       return new Opaque();
+    }
+  }
+
+  /**
+   * Returns the value of a property. If Jackson writes {@code getName()} in place of a record's
+   * component {@code name}, the result is the component, because the getter may hide a change.
+   */
+  private static @Nullable Object valueOf(BeanPropertyWriter property, Object owner) {
+    var member = property.getMember();
+    if (owner instanceof Record && !member.getName().equals(property.getName())) {
+      for (var field : owner.getClass().getDeclaredFields()) {
+        if (isContent(field)
+            && field.getName().equals(property.getName())
+            && member.getName().equalsIgnoreCase("get" + field.getName())) {
+          return read(field, owner);
+        }
+      }
+    }
+    return member.getValue(owner);
+  }
+
+  static Composite ofComponents(Object record) {
+    return ofFields(record, Arrays.stream(record.getClass().getDeclaredFields()));
+  }
+
+  /**
+   * Returns the fields that the class of a collection adds to a concrete collection class of the
+   * JDK, such as {@code ArrayList}. Returns null if there are no such fields.
+   */
+  static @Nullable Composite ofAddedFields(Object collection) {
+    var fields = new ArrayList<Field>();
+    Class<?> type = collection.getClass();
+    for (; !type.getName().startsWith("java."); type = type.getSuperclass()) {
+      if (type.getName().startsWith("scala.") || type.getName().startsWith("org.pcollections.")) {
+        return null;
+      }
+      fields.addAll(List.of(type.getDeclaredFields()));
+    }
+    var extendsCollection = type != Object.class && !Modifier.isAbstract(type.getModifiers());
+    return extendsCollection && fields.stream().anyMatch(ValueShape::isContent)
+        ? ofFields(collection, fields.stream())
+        : null;
+  }
+
+  private static Composite ofFields(Object owner, Stream<Field> fields) {
+    var parts =
+        fields
+            .filter(ValueShape::isContent)
+            .map(it -> new Part("." + it.getName(), read(it, owner)));
+    return new Composite(owner.getClass(), parts.toList(), false);
+  }
+
+  private static boolean isContent(Field field) {
+    return !field.isSynthetic()
+        && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
+        && !field.isAnnotationPresent(JsonIgnore.class);
+  }
+
+  /** Returns the value of a field, or null if the field's module does not allow the access. */
+  private static @Nullable Object read(Field field, Object owner) {
+    try {
+      return field.trySetAccessible() ? field.get(owner) : null;
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
     }
   }
 

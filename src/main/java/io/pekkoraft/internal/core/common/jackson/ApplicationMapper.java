@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.common.jackson;
 
+import com.fasterxml.jackson.databind.AnnotationIntrospector;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
@@ -56,6 +57,20 @@ final class ApplicationMapper {
     } catch (JsonMappingException cannotBeRead) {
       return false;
     }
+  }
+
+  /** Returns true if a record is not read by passing its stored fields to a constructor. */
+  boolean hasOwnReaderOfRecord(JavaType type) {
+    try {
+      return !(context().findNonContextualValueDeserializer(type) instanceof BeanDeserializer bean)
+          || bean.getValueInstantiator().canCreateUsingDelegate();
+    } catch (JsonMappingException cannotBeRead) {
+      return false;
+    }
+  }
+
+  AnnotationIntrospector annotations() {
+    return mapper.getDeserializationConfig().getAnnotationIntrospector();
   }
 
   /** Whether a module of the application maps the type to one of its subtypes. */

@@ -126,6 +126,11 @@ public final class DeclaredType {
     return List.of(value);
   }
 
+  /** Reads the bytes with another mapper than the one that this instance was created with. */
+  public Object read(byte[] bytes, ObjectMapper mapper) throws IOException {
+    return mapper.readValue(bytes, reader.getValueType());
+  }
+
   public Object read(byte[] bytes) throws IOException {
     return Optional.ofNullable(reader.<List<Object>>readValue(bytes))
         .filter(array -> array.size() == 1)

@@ -3,11 +3,9 @@ package io.pekkoraft.internal.core.common.jackson;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.AbstractTypeResolver;
-import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
@@ -18,10 +16,6 @@ import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
 import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import java.lang.reflect.RecordComponent;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,7 +37,10 @@ import org.jspecify.annotations.Nullable;
  *       SealedTypeNames}.
  *   <li>A value that is declared as {@code Set}, {@code HashSet}, {@code Map} or {@code HashMap} is
  *       read into a collection that keeps the order in which the elements were written.
- *   <li>A record is written without the results of helper methods such as {@code getOpenJobs()}.
+ *   <li>A record is written without the results of helper methods such as {@code getOpenJobs()};
+ *       see {@link RecordGetters}.
+ *   <li>Stored data is not read as another value; see {@link RenamedFields} and {@link
+ *       MissingTypeIds}.
  *   <li>The PCollections library is supported if it is on the classpath; see {@link
  *       PersistentCollections}.
  * </ul>
@@ -73,10 +70,11 @@ public final class PlainValuesModule extends SimpleModule {
   }
 
   /**
-   * Returns a copy of the application's mapper that also supports PCollections. The copy has none
-   * of this module's other rules, so it reads all other data exactly as the original mapper does.
+   * Returns a copy of the application's mapper for data that the original mapper wrote. The copy
+   * also supports PCollections and {@link RenamedFields}, and has none of this module's other
+   * rules.
    */
-  public static ObjectMapper onlyPCollectionsAddedToCopyOf(ObjectMapper mapper) {
+  public static ObjectMapper forOldDataOf(ObjectMapper mapper) {
     var application = new ApplicationMapper(mapper);
     return mapper
         .copy()
@@ -84,6 +82,7 @@ public final class PlainValuesModule extends SimpleModule {
             new SimpleModule(PlainValuesModule.class.getName()) {
               @Override
               public void setupModule(SetupContext context) {
+                RenamedFields.addTo(context, new WrittenFields(context.getOwner()));
                 if (HAS_PCOLLECTIONS) {
                   PersistentCollections.addTo(context, application);
                 }
@@ -105,7 +104,11 @@ public final class PlainValuesModule extends SimpleModule {
     super.setupModule(context);
     context.appendAnnotationIntrospector(new SealedTypes());
     context.addAbstractTypeResolver(new OrderedCollections());
-    context.addBeanSerializerModifier(new RecordComponentsOnly());
+    context.addBeanSerializerModifier(new RecordGetters(application));
+    context.appendAnnotationIntrospector(new TimeZones());
+    var written = new WrittenFields(context.getOwner());
+    context.insertAnnotationIntrospector(new MissingTypeIds(application.annotations(), written));
+    RenamedFields.addTo(context, written);
     if (HAS_PCOLLECTIONS) {
       PersistentCollections.addTo(context, application);
     }
@@ -256,35 +259,6 @@ public final class PlainValuesModule extends SimpleModule {
       return ordered == null || application.choosesImplementationOf(type)
           ? null
           : config.getTypeFactory().constructSpecializedType(type, ordered);
-    }
-  }
-
-  /**
-   * Prevents the helper methods of a record from being serialized, unless an annotation includes
-   * them. By default, Jackson treats a public method that is named like a getter as a property.
-   * Such a method may throw an exception, and if it returns a collection, Jackson tries to fill
-   * that collection during deserialization.
-   */
-  private static final class RecordComponentsOnly extends BeanSerializerModifier {
-    @Override
-    public List<BeanPropertyWriter> changeProperties(
-        SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> writers) {
-      if (!bean.getBeanClass().isRecord()) {
-        return writers;
-      }
-      var components =
-          Arrays.stream(bean.getBeanClass().getRecordComponents())
-              .map(RecordComponent::getName)
-              .toList();
-      var kept = new ArrayList<>(writers);
-      for (var property : bean.findProperties()) {
-        if (!components.contains(property.getInternalName())
-            && !property.hasConstructorParameter()
-            && !property.isExplicitlyIncluded()) {
-          kept.removeIf(writer -> writer.getName().equals(property.getName()));
-        }
-      }
-      return kept;
     }
   }
 }

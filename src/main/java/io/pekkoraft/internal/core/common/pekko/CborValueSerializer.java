@@ -5,14 +5,20 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.core.common.jackson.AmbiguousDataException;
 import io.pekkoraft.internal.core.common.jackson.DeclaredType;
+import io.pekkoraft.internal.core.common.jackson.LosslessTypes;
+import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.jackson.PlainValuesModule;
+import io.pekkoraft.internal.core.common.jackson.RenamedFields;
+import io.pekkoraft.internal.core.common.jackson.TimeZones;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.DisabledJavaSerializer;
 import org.apache.pekko.serialization.Serialization;
@@ -68,17 +74,38 @@ public final class CborValueSerializer extends JacksonSerializer {
         }
       };
 
-  /**
-   * The serializer for data that version 0.3.0 of this library wrote. It is null until {@link
-   * #readerOfOldData()} first needs it.
-   */
-  private volatile @Nullable JacksonSerializer readerOfOldData;
+  private final LosslessTypes losslessTypes = new LosslessTypes(objectMapper());
+
+  /** Reads the data that version 0.3.0 of this library wrote. */
+  private final Variant oldData =
+      new Variant(() -> PlainValuesModule.forOldDataOf(originalMapperOf(system())));
+
+  private final Variant largeValues = new Variant(this::mapperWithoutInterning);
+  private final Variant checking = new Variant(() -> RenamedFields.checkingCopyOf(objectMapper()));
+  private final Variant checkingOldData =
+      new Variant(() -> RenamedFields.checkingCopyOf(oldData.get().objectMapper()));
 
   /**
-   * The serializer that reads large values without interning field names. It is null until {@link
-   * #fromBinary(byte[], String)} first needs it.
+   * A variant of {@code jackson-cbor} with another mapper, which is created on first use. Two
+   * threads may each create an instance, which is harmless.
    */
-  private volatile @Nullable JacksonSerializer readerOfLargeValues;
+  private final class Variant {
+    private final Supplier<ObjectMapper> mapper;
+    private volatile @Nullable JacksonSerializer serializer;
+
+    Variant(Supplier<ObjectMapper> mapper) {
+      this.mapper = mapper;
+    }
+
+    JacksonSerializer get() {
+      var result = serializer;
+      if (result == null) {
+        result = new JacksonSerializer(system(), JACKSON_CBOR, mapper.get()) {};
+        serializer = result;
+      }
+      return result;
+    }
+  }
 
   public CborValueSerializer(ExtendedActorSystem system) {
     super(system, JACKSON_CBOR, mapperOf(system));
@@ -113,7 +140,7 @@ public final class CborValueSerializer extends JacksonSerializer {
     }
     var writeZone = SerializationFeature.WRITE_DATES_WITH_ZONE_ID;
     if (!settings.hasPath("serialization-features." + writeZone)) {
-      mapper.enable(writeZone);
+      TimeZones.writeZoneIds(mapper);
     }
     return mapper;
   }
@@ -123,28 +150,41 @@ public final class CborValueSerializer extends JacksonSerializer {
     return IDENTIFIER;
   }
 
-  /**
-   * Deserializes a value, without interning field names if the value is large. Jackson interns
-   * field names by default, which makes small values faster to read. However, the keys of a map
-   * also count as field names, and interning a million keys accounts for a third of the time needed
-   * to read a snapshot.
-   */
+  public LosslessTypes losslessTypes() {
+    return losslessTypes;
+  }
+
   @Override
+  public Object fromBinary(byte[] bytes, String manifest) {
+    return RenamedFields.read(
+        () ->
+            bytes.length < LARGE_VALUE_BYTES
+                ? super.fromBinary(bytes, manifest)
+                : largeValues.get().fromBinary(bytes, manifest),
+        () -> check(bytes, IDENTIFIER, manifest));
+  }
+
+  /**
+   * Reads data of this serializer or of {@link #predecessor} with the checking mapper of {@link
+   * RenamedFields}.
+   */
+  public Object check(byte[] bytes, int serializerId, String manifest) {
+    var reader = serializerId == IDENTIFIER ? checking : checkingOldData;
+    return reader.get().fromBinary(bytes, manifest);
+  }
+
+  /**
+   * Returns a mapper for large values. Jackson interns field names by default, which makes small
+   * values faster to read. However, the keys of a map also count as field names, and interning a
+   * million keys accounts for a third of the time needed to read a snapshot.
+   */
   // The deprecated Jackson method is needed, because its replacement, a builder, cannot modify an
   // existing mapper.
   @SuppressWarnings("deprecation")
-  public Object fromBinary(byte[] bytes, String manifest) {
-    if (bytes.length < LARGE_VALUE_BYTES) {
-      return super.fromBinary(bytes, manifest);
-    }
-    var reader = readerOfLargeValues;
-    if (reader == null) {
-      var mapper = objectMapper().copy();
-      mapper.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
-      reader = new JacksonSerializer(system(), JACKSON_CBOR, mapper) {};
-      readerOfLargeValues = reader;
-    }
-    return reader.fromBinary(bytes, manifest);
+  private ObjectMapper mapperWithoutInterning() {
+    var mapper = objectMapper().copy();
+    mapper.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
+    return mapper;
   }
 
   /**
@@ -158,8 +198,8 @@ public final class CborValueSerializer extends JacksonSerializer {
   /**
    * Deserializes a value like {@code Serialization.deserialize}, with a fallback for data that
    * version 0.3.0 of this library wrote with {@code jackson-cbor}. That serializer normally cannot
-   * read the data if the application has since changed a field to a PCollections type, so a failed
-   * read is retried with support for PCollections.
+   * read the data if the application has since changed a field to a PCollections type, and does not
+   * notice a renamed field, so the read is repeated with a mapper that does both.
    *
    * <p>The fallback must not change how the application's other classes are read. The result of the
    * retry is therefore used only if its class is bound to this serializer, as {@code
@@ -168,18 +208,24 @@ public final class CborValueSerializer extends JacksonSerializer {
    */
   public Try<Object> deserialize(byte[] bytes, int serializerId, String manifest) {
     var result = extension().deserialize(bytes, serializerId, manifest);
-    if (result.isSuccess() || serializerId != super.identifier()) {
+    if (serializerId != super.identifier() || result.isSuccess() && !hasMarker(result.get())) {
       return result;
     }
     Try<Object> second =
         Try.apply(() ->
             Serialization$.MODULE$.withTransportInformation(
-                system(), () -> readerOfOldData().fromBinary(bytes, manifest)));
-    if (second.isFailure()) {
-      result.failed().get().addSuppressed(second.failed().get());
-      return result;
+                system(),
+                () ->
+                    RenamedFields.read(
+                        () -> oldData.get().fromBinary(bytes, manifest),
+                        () -> check(bytes, serializerId, manifest))));
+    if (second.isSuccess()) {
+      return hasMarker(second.get()) ? second : result;
+    } else if (result.isSuccess() || second.failed().get() instanceof AmbiguousDataException) {
+      return second;
     }
-    return hasMarker(second.get()) ? second : result;
+    result.failed().get().addSuppressed(second.failed().get());
+    return result;
   }
 
   /**
@@ -190,7 +236,7 @@ public final class CborValueSerializer extends JacksonSerializer {
    */
   public Serializer readerOf(int serializerId, Object value) {
     return serializerId == super.identifier() && hasMarker(value)
-        ? readerOfOldData()
+        ? oldData.get()
         : extension().serializerByIdentity().apply(serializerId);
   }
 
@@ -202,20 +248,6 @@ public final class CborValueSerializer extends JacksonSerializer {
 
   private Serialization extension() {
     return SerializationExtension.get(system());
-  }
-
-  /**
-   * Returns a variant of {@code jackson-cbor} that can also read PCollections, and creates it on
-   * first use. Two threads may each create an instance, which is harmless.
-   */
-  private JacksonSerializer readerOfOldData() {
-    var reader = readerOfOldData;
-    if (reader == null) {
-      var mapper = PlainValuesModule.onlyPCollectionsAddedToCopyOf(originalMapperOf(system()));
-      reader = new JacksonSerializer(system(), JACKSON_CBOR, mapper) {};
-      readerOfOldData = reader;
-    }
-    return reader;
   }
 
   /**
@@ -279,6 +311,14 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   public Object read(byte[] bytes, DeclaredType type) throws IOException {
-    return JacksonSerializers.withActorRefs(system(), () -> type.read(decompress(bytes)));
+    var plain = decompress(bytes);
+    return JacksonSerializers.withActorRefs(
+        system(),
+        () ->
+            RenamedFields.read(
+                () -> MissingTypeIds.readAsDefault(() -> type.read(plain)),
+                () ->
+                    MissingTypeIds.readAsDefault(
+                        () -> type.read(plain, checking.get().objectMapper()))));
   }
 }

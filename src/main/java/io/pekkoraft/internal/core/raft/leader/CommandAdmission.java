@@ -9,6 +9,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
@@ -276,14 +277,16 @@ public final class CommandAdmission {
     try {
       // The codec normally also deserializes the command, because a committed command that no peer
       // can deserialize would block all peers.
-      encoded = context.codec().encodeAndReadBack(command);
+      encoded = context.codec().encodeProposal(command);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
-          "The command can't be serialized and deserialized ("
-              + e.getMessage()
-              + "). Make it a record that implements CborSerializable, or bind a serializer to its"
-              + " class.",
+          RoundTripException.messageOr(
+              e.getCause(),
+              "The command can't be serialized and deserialized ("
+                  + e.getMessage()
+                  + "). Make it a record that implements CborSerializable, or bind a serializer to"
+                  + " its class."),
           e.getCause());
     }
     var payload = encoded.bytes();
@@ -300,6 +303,19 @@ public final class CommandAdmission {
               + ".");
     }
     return encoded;
+  }
+
+  /**
+   * Returns the failed entry if the leader may skip it without an operator, because the entry would
+   * start a timer with a changed command. An entry of an earlier term does not qualify, because an
+   * earlier leader may have acknowledged it.
+   */
+  Optional<FailedEntry> entryToReject() {
+    return applyRetry
+        .failedEntry()
+        .filter(it -> TimerChanges.isChangedCommand(it.reason()))
+        .filter(it -> state.log().entry(it.index()).term().equals(state.term()))
+        .filter(it -> state.log().skippedBy(it.index()).isEmpty());
   }
 
   /**

@@ -5,6 +5,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
@@ -18,7 +19,9 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +40,9 @@ public final class LeaderCommands {
   private final PendingReplies pending;
   private final DecodedCommands decoded;
   private final RefusalReporter refusalReporter;
+
+  /** The reasons for the entries that {@link #rejectFailedEntry} is skipping. */
+  private final Map<LogIndex, String> rejections = new TreeMap<>();
 
   public LeaderCommands(
       PeerContext context,
@@ -107,7 +113,27 @@ public final class LeaderCommands {
 
   /** Sends the result of an applied entry to the client that waits for it, if there is one. */
   public void replyToClient(LogIndex index, Outcome outcome) {
-    pending.applied(index, outcome);
+    var reason = rejections.isEmpty() ? null : rejections.remove(index);
+    pending.applied(
+        index,
+        reason == null
+            ? outcome
+            : new Outcome(null, new CommandFailed("The command had no effect. " + reason, null)));
+  }
+
+  /**
+   * Skips the entry that this leader has failed to apply, if {@link CommandAdmission#entryToReject}
+   * allows that. The client receives {@code CommandFailed} when the skip has been committed.
+   *
+   * @return true if the entry is being skipped
+   */
+  public boolean rejectFailedEntry() {
+    var failed = admission.entryToReject();
+    failed.ifPresent(entry -> {
+      rejections.put(entry.index(), entry.reason());
+      replicator.append(LogEntry.skip(term, entry.index()));
+    });
+    return failed.isPresent();
   }
 
   /**

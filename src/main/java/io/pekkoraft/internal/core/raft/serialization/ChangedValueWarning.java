@@ -18,9 +18,10 @@ import org.slf4j.LoggerFactory;
  * subscribers) that is serialized with Jackson is deserialized as a different value, for example
  * because a field is not serialized. The warning is logged once for each class. Thread-safe.
  *
- * <p>Such a value is not rejected, because it cannot make the replicas diverge: the leader applies
- * the deserialized copy of a command, as the followers do. Only the 1st, 2nd, 4th, 8th and so on
- * value of each class is compared with its copy, so the cost for a busy group is negligible.
+ * <p>The warning covers the values that {@link RoundTrip#requireKept} does not reject: those that
+ * are serialized while an entry is applied, and those of the application's own bindings. Only the
+ * 1st, 2nd, 4th, 8th and so on value of each class is compared with its copy, so the cost for a
+ * busy group is negligible.
  */
 final class ChangedValueWarning {
   private static final Logger LOG = LoggerFactory.getLogger(ChangedValueWarning.class);

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.jackson.RenamedFields;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
@@ -87,7 +88,12 @@ public final class Deserializer implements Extension {
       return readWithPekko(bytes, format);
     }
     return Serialization$.MODULE$
-        .withTransportInformation(serialization.system(), () -> parse(reader, bytes))
+        .withTransportInformation(
+            serialization.system(),
+            () ->
+                RenamedFields.read(
+                    () -> parse(reader, bytes),
+                    () -> valueSerializer.check(bytes, serializerId, manifest)))
         .orElseGet(() -> readWithPekko(bytes, format));
   }
 

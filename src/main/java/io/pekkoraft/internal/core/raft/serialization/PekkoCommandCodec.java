@@ -1,19 +1,23 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
+import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
@@ -77,12 +81,40 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Bytes encode(Object value) {
-    return encode(value, false).bytes();
+    return encode(value, false, false).bytes();
   }
 
   @Override
   public Encoded encodeAndReadBack(Object value) {
-    return encode(value, true);
+    return encode(value, true, false);
+  }
+
+  @Override
+  public Encoded encodeProposal(Object command) {
+    return encode(command, true, true);
+  }
+
+  @Override
+  public Optional<String> changeOfTimer(Object command, Encoded encoded) {
+    return ApplicationCode.call(() ->
+        RoundTrip.changeOfTimer(
+            serialization.findSerializerFor(command), command, encoded.readBack()));
+  }
+
+  /**
+   * Serializes a command or query for the peer that will handle it, and rejects it if it would be
+   * deserialized as a different value. Only the sender can check this, because it has the original.
+   */
+  public Bytes encodeRequest(Object request) {
+    return encode(request, false, true).bytes();
+  }
+
+  /**
+   * Deserializes the output of {@link #encodeRequest}. Unlike {@link #decode}, this method does not
+   * take a {@linkplain MissingTypeIds missing type id} for the default type.
+   */
+  public Object decodeRequest(Bytes payload) {
+    return ApplicationCode.call(() -> read(payload, /* isResult= */ false));
   }
 
   @Override
@@ -136,14 +168,16 @@ public final class PekkoCommandCodec implements CommandCodec {
    * write and read an {@code ActorRef}.
    *
    * @param mustReadBack whether to check that the serialized bytes can be deserialized
+   * @param mustBeKept whether to reject a value that serialization changes. This must be false
+   *     while an entry is applied, because the entry may have been acknowledged without that check
    */
-  private Encoded encode(Object value, boolean mustReadBack) {
+  private Encoded encode(Object value, boolean mustReadBack, boolean mustBeKept) {
     return ApplicationCode.call(() ->
-        Serialization$.MODULE$.withTransportInformation(
-            serialization.system(), () -> write(value, mustReadBack)));
+        JacksonSerializers.withActorRefs(
+            serialization.system(), () -> write(value, mustReadBack, mustBeKept)));
   }
 
-  private Encoded write(Object value, boolean mustReadBack) {
+  private Encoded write(Object value, boolean mustReadBack, boolean mustBeKept) throws IOException {
     if (value instanceof Done) {
       return new Encoded(Bytes.EMPTY, value);
     }
@@ -171,7 +205,18 @@ public final class PekkoCommandCodec implements CommandCodec {
               ? deserializer.requireReadableInRelease030(bytes, serializer, manifestText)
               : deserializer.requireReadable(bytes, serializer, manifestText);
     }
-    deserializer.warnIfChanged(value, bytes, serializer, manifestText);
+    if (mustBeKept && serializer instanceof CborValueSerializer) {
+      var copy = readBack;
+      RoundTrip.requireKept(
+          serializer,
+          value,
+          () ->
+              mustReadBack
+                  ? copy
+                  : deserializer.read(bytes, CborValueSerializer.IDENTIFIER, manifestText));
+    } else {
+      deserializer.warnIfChanged(value, bytes, serializer, manifestText);
+    }
     return new Encoded(payloadOf(serializer, manifest, bytes), readBack);
   }
 
@@ -187,7 +232,7 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Object decode(Bytes payload) {
-    return ApplicationCode.call(() -> read(payload, /* isResult= */ false));
+    return MissingTypeIds.readAsDefault(() -> decodeRequest(payload));
   }
 
   @Override

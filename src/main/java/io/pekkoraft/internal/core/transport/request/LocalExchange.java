@@ -5,6 +5,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.transport.NodeTransport;
@@ -91,20 +92,22 @@ public final class LocalExchange {
       return query;
     }
     try {
-      var bytes = codec.encode(query);
+      var bytes = codec.encodeRequest(query);
       if (bytes.size() > maxBytes) {
         throw NodeTransport.tooLarge(bytes.size(), maxBytes);
       }
-      return (Query<R>) codec.decode(bytes);
+      return (Query<R>) codec.decodeRequest(bytes);
     } catch (ApplicationFailure | ClassCastException e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
-          "The query "
-              + query.getClass().getName()
-              + " can't be serialized and deserialized ("
-              + e.getMessage()
-              + "). Make it a record that implements CborSerializable, or bind a serializer to its"
-              + " class.",
+          RoundTripException.messageOr(
+              e.getCause(),
+              "The query "
+                  + query.getClass().getName()
+                  + " can't be serialized and deserialized ("
+                  + e.getMessage()
+                  + "). Make it a record that implements CborSerializable, or bind a serializer to"
+                  + " its class."),
           e.getCause());
     }
   }

@@ -91,10 +91,10 @@ class PekkoCommandCodecTest {
   @Test
   @DisplayName("each value is read back, even if an earlier value of its class was readable")
   void readsBackEachValue() {
-    codec.encodeReadable(new AbstractContent(null));
-    codec.encodeReadable(new AbstractContent(null));
+    codec.encodeAndReadBack(new AbstractContent(null));
+    codec.encodeAndReadBack(new AbstractContent(null));
 
-    assertThatThrownBy(() -> codec.encodeReadable(new AbstractContent(new Word("a"))))
+    assertThatThrownBy(() -> codec.encodeAndReadBack(new AbstractContent(new Word("a"))))
         .hasMessageContaining("abstract types");
   }
 
@@ -109,11 +109,11 @@ class PekkoCommandCodecTest {
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     try {
       var compressing = new PekkoCommandCodec(SerializationExtension.get(compressingKit.system()));
-      compressing.encodeReadable(new SerializableCommand("a"));
+      compressing.encodeAndReadBack(new SerializableCommand("a"));
 
-      var payload = compressing.encodeReadable(new SerializableCommand("a".repeat(10_000)));
+      var payload = compressing.encodeAndReadBack(new SerializableCommand("a".repeat(10_000)));
 
-      assertThat(payload.size()).isLessThan(1000);
+      assertThat(payload.bytes().size()).isLessThan(1000);
     } finally {
       compressingKit.shutdownTestKit();
     }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,17 +53,26 @@ public interface CommandCodec {
    *
    * @throws ApplicationFailure when the value cannot be serialized or deserialized
    */
-  default Bytes encodeReadable(Object value) {
-    return encodeAndReadBack(value).bytes();
-  }
-
-  /**
-   * Serializes and checks a value like {@link #encodeReadable}, and also returns the object that
-   * the check has deserialized.
-   */
   default Encoded encodeAndReadBack(Object value) {
     var bytes = encode(value);
     return new Encoded(bytes, decode(bytes));
+  }
+
+  /**
+   * Like {@link #encodeAndReadBack}, but for a command that is not in the log yet. The command is
+   * also rejected if it would be deserialized as a different value.
+   */
+  default Encoded encodeProposal(Object command) {
+    return encodeAndReadBack(command);
+  }
+
+  /**
+   * Describes how serialization has changed the command of a timer, or returns empty if it has not.
+   *
+   * @param encoded the result of {@link #encodeAndReadBack}
+   */
+  default Optional<String> changeOfTimer(Object command, Encoded encoded) {
+    return Optional.empty();
   }
 
   /**

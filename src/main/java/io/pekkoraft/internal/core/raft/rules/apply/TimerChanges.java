@@ -7,11 +7,13 @@ import io.pekkoraft.TimerChange;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -35,6 +37,9 @@ public final class TimerChanges {
   static final int MAX_TIMERS = 1_000_000;
   static final int MAX_COMMAND_BYTES = 64 << 10;
   public static final long MAX_TOTAL_BYTES = 256 << 20;
+
+  private static final String CHANGED_COMMAND =
+      "The command starts a timer whose command would change: ";
 
   private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -95,6 +100,15 @@ public final class TimerChanges {
     return timers;
   }
 
+  /**
+   * Returns true if {@code reason} says that an entry was not applied because serialization changes
+   * the command of a timer. The leader skips such an entry at once. The skip is in the log, so the
+   * command stays without effect even if a later release corrects the class.
+   */
+  public static boolean isChangedCommand(String reason) {
+    return reason.startsWith(CHANGED_COMMAND);
+  }
+
   private void requireWithinLimits(TimerTable timers, RuntimeState before) {
     requireAtMost(
         MAX_TIMERS,
@@ -118,11 +132,20 @@ public final class TimerChanges {
    * <p>A different rule applies if a leader running release 0.3.0 appended the command that starts
    * the timer. As in that release, the effect is then rejected, provided that all peers are
    * expected to fail in the same way and that the change to the state can be undone.
+   *
+   * <p>The peer also stops if the timer would apply a different command than it was started with,
+   * until the leader has skipped the entry; see {@link #isChangedCommand}. Release 0.4.0 accepted
+   * such a timer, so this rule begins with the entry that raises the group's format version.
    */
   private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;
+    var change = Optional.<String>empty();
     try {
-      bytes = codec.encodeReadable(command);
+      var encoded = codec.encodeAndReadBack(command);
+      bytes = encoded.bytes();
+      if (before.formatVersion() >= FormatVersions.OF_0_5_0) {
+        change = codec.changeOfTimer(command, encoded);
+      }
     } catch (ApplicationFailure e) {
       var problem =
           "a timer's command can't be serialized and deserialized. "
@@ -136,6 +159,9 @@ public final class TimerChanges {
               + ", and deploy a release with this fix. Alternatively, skip the entry. Cause: "
               + e.getMessage(),
           e);
+    }
+    if (change.isPresent() && canUndo.getAsBoolean()) {
+      throw new CannotApplyException(CHANGED_COMMAND + change.get(), null);
     }
     if (before.hasLegacyRules()) {
       requireAtMost(

@@ -1,0 +1,213 @@
+package io.pekkoraft.internal.core.common.jackson;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.Module;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rejects a stored object that has a field which its class does not know, and also lacks a field
+ * that the class declares. That is how a renamed field looks, whose value Jackson would silently
+ * replace with 0 or null.
+ *
+ * <p>Recording the fields of every object would slow down each read. A read therefore only notices
+ * whether any field was unknown. If so, the data is read again with a {@linkplain #checkingCopyOf
+ * checking mapper}.
+ */
+public final class RenamedFields {
+  /** The unknown fields of the whole value, or with a checking mapper, of the current object. */
+  private static final ScopedValue<Set<String>> UNKNOWN = ScopedValue.newInstance();
+
+  private RenamedFields() {}
+
+  /**
+   * Returns the result of {@code read}.
+   *
+   * @param read reads the data with a mapper that has {@link PlainValuesModule}
+   * @param check reads the same data with the {@linkplain #checkingCopyOf checking copy}
+   * @throws AmbiguousDataException if a field appears to have been renamed
+   */
+  public static <T, X extends Exception> T read(
+      ScopedValue.CallableOp<T, X> read, Callable<?> check) throws X {
+    var unknown = new LinkedHashSet<String>();
+    var value = ScopedValue.where(UNKNOWN, unknown).call(read);
+    if (!unknown.isEmpty()) {
+      try {
+        check.call();
+      } catch (Exception e) {
+        // The first read has succeeded, so any other failure only means that the application's
+        // deserializers do not work with the checking mapper.
+        var refusal = AmbiguousDataException.in(e);
+        if (refusal.isPresent()) {
+          throw refusal.get();
+        }
+      }
+    }
+    return value;
+  }
+
+  static void addTo(Module.SetupContext context, WrittenFields written) {
+    context.addDeserializationProblemHandler(
+        new DeserializationProblemHandler() {
+          @Override
+          public boolean handleUnknownProperty(
+              DeserializationContext context,
+              JsonParser in,
+              JsonDeserializer<?> deserializer,
+              Object bean,
+              String name) {
+            var type = bean instanceof Class<?> it ? it : bean.getClass();
+            if (UNKNOWN.isBound() && isForeign(name, written.of(type))) {
+              UNKNOWN.get().add(name);
+            }
+            return false;
+          }
+        });
+    context.addBeanDeserializerModifier(
+        new BeanDeserializerModifier() {
+          @Override
+          public BeanDeserializerBuilder updateBuilder(
+              DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+            // With ignoreUnknown, Jackson would skip the handler above.
+            if (!config.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)) {
+              builder.setIgnoreUnknownProperties(false);
+            }
+            return builder;
+          }
+        });
+  }
+
+  /** A class also writes names that it does not read, such as those of getters and type ids. */
+  private static boolean isForeign(String name, WrittenFields.Names written) {
+    return !name.startsWith("@") && !written.possible().contains(name);
+  }
+
+  /** Returns a slower copy of a mapper, which throws if a field appears to have been renamed. */
+  public static ObjectMapper checkingCopyOf(ObjectMapper mapper) {
+    var written = new WrittenFields(mapper);
+    var module = new SimpleModule(RenamedFields.class.getName());
+    module.setDeserializerModifier(
+        new BeanDeserializerModifier() {
+          @Override
+          public JsonDeserializer<?> modifyDeserializer(
+              DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> original) {
+            return original instanceof BeanDeserializerBase
+                ? new CheckingDeserializer(original, written)
+                : original;
+          }
+        });
+    return mapper.copy().registerModule(module);
+  }
+
+  private static final class CheckingDeserializer extends DelegatingDeserializer {
+    private final WrittenFields written;
+
+    CheckingDeserializer(JsonDeserializer<?> original, WrittenFields written) {
+      super(original);
+      this.written = written;
+    }
+
+    @Override
+    protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> original) {
+      return new CheckingDeserializer(original, written);
+    }
+
+    @Override
+    public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
+        throws IOException {
+      var recorder = new NameRecorder(in);
+      var unknown = new LinkedHashSet<String>();
+      var value =
+          ScopedValue.where(UNKNOWN, unknown).call(() -> super.deserialize(recorder, context));
+      if (value != null && !unknown.isEmpty() && _delegatee instanceof BeanDeserializerBase bean) {
+        var names = written.of(value.getClass());
+        var foreign = unknown.stream().filter(it -> isForeign(it, names)).toList();
+        var missing = new ArrayList<>(names.certain());
+        missing.removeIf(it -> bean.findProperty(it) == null);
+        for (var name : recorder.names) {
+          // The lookup resolves aliases.
+          var property = bean.findProperty(name);
+          missing.remove(property == null ? name : property.getName());
+        }
+        if (!foreign.isEmpty() && !missing.isEmpty()) {
+          throw renamed(value.getClass(), foreign, missing);
+        }
+      }
+      return value;
+    }
+  }
+
+  private static AmbiguousDataException renamed(
+      Class<?> type, List<String> unknown, List<String> missing) {
+    var former = PrintableText.line(unknown.getFirst());
+    return new AmbiguousDataException(
+        ("The stored data of %s has the unknown fields %s, and lacks the fields %s. If a field was"
+                + " renamed, annotate it with its former name, as in @JsonAlias(\"%s\"), or write a"
+                + " JacksonMigration. If the stored field is obsolete, annotate the class with"
+                + " @JsonIgnoreProperties(\"%4$s\").")
+            .formatted(type.getName(), PrintableText.line(unknown.toString()), missing, former));
+  }
+
+  /** Records the field names of the object in which the parser is when the recorder is created. */
+  private static final class NameRecorder extends JsonParserDelegate {
+    final List<String> names = new ArrayList<>();
+    private int depth;
+
+    NameRecorder(JsonParser in) throws IOException {
+      super(in);
+      if (in.hasToken(JsonToken.FIELD_NAME)) {
+        names.add(in.currentName());
+      }
+    }
+
+    @Override
+    public @Nullable JsonToken nextToken() throws IOException {
+      var token = delegate.nextToken();
+      if (token == JsonToken.FIELD_NAME && depth == 0) {
+        names.add(delegate.currentName());
+      } else if (token != null) {
+        depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
+      }
+      return token;
+    }
+
+    @Override
+    public @Nullable String nextFieldName() throws IOException {
+      return nextToken() == JsonToken.FIELD_NAME ? currentName() : null;
+    }
+
+    @Override
+    public @Nullable JsonToken nextValue() throws IOException {
+      var token = nextToken();
+      return token == JsonToken.FIELD_NAME ? nextToken() : token;
+    }
+
+    @Override
+    public JsonParser skipChildren() throws IOException {
+      if (hasToken(JsonToken.START_OBJECT) || hasToken(JsonToken.START_ARRAY)) {
+        depth--;
+      }
+      return super.skipChildren();
+    }
+  }
+}

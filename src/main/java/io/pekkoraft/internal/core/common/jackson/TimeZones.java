@@ -1,0 +1,42 @@
+package io.pekkoraft.internal.core.common.jackson;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes Jackson write the zone of a {@code ZonedDateTime}, unless the application has chosen a
+ * format. With {@code WRITE_DATES_WITH_ZONE_ID}, Jackson ignores the application's format when it
+ * writes, but expects that format when it reads.
+ */
+public final class TimeZones extends NopAnnotationIntrospector {
+  TimeZones() {}
+
+  /** Enables the feature, unless a module of the application then cannot read what it writes. */
+  public static void writeZoneIds(ObjectMapper mapper) {
+    var feature = SerializationFeature.WRITE_DATES_WITH_ZONE_ID;
+    try {
+      var sample = Instant.EPOCH.atZone(ZoneId.of("UTC"));
+      mapper.readValue(mapper.writer(feature).writeValueAsBytes(sample), ZonedDateTime.class);
+      mapper.enable(feature);
+    } catch (IOException | RuntimeException hasOwnFormat) {
+      mapper.disable(feature);
+    }
+  }
+
+  /** Disables the feature for a property with a pattern, unless its annotation enables it. */
+  @Override
+  public JsonFormat.@Nullable Value findFormat(Annotated annotated) {
+    var format = annotated.getAnnotation(JsonFormat.class);
+    return format == null || format.pattern().isEmpty()
+        ? null
+        : JsonFormat.Value.empty().withoutFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID);
+  }
+}

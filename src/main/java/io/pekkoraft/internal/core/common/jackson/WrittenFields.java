@@ -1,0 +1,83 @@
+package io.pekkoraft.internal.core.common.jackson;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Determines the names of the fields that a mapper writes for a class, so that stored data can be
+ * compared with what the current class would have written. Thread-safe.
+ */
+final class WrittenFields {
+  /**
+   * The field names of one class.
+   *
+   * @param possible the names that may be written
+   * @param certain the names that are written for every instance
+   * @param recordGetters the names that {@link RecordGetters} decides on
+   */
+  record Names(Set<String> possible, Set<String> certain, Set<String> recordGetters) {}
+
+  private final ObjectMapper mapper;
+  private final Map<Class<?>, Names> names = new ConcurrentHashMap<>();
+
+  WrittenFields(ObjectMapper mapper) {
+    this.mapper = mapper;
+  }
+
+  /** Returns the names, which are empty if the class is not written property by property. */
+  Names of(Class<?> type) {
+    return names.computeIfAbsent(type, this::analyze);
+  }
+
+  private Names analyze(Class<?> type) {
+    var result = new Names(new LinkedHashSet<>(), new LinkedHashSet<>(), new LinkedHashSet<>());
+    var annotations = mapper.getSerializationConfig().introspectClassAnnotations(type);
+    var typeInfo = annotations.getClassAnnotations().get(JsonTypeInfo.class);
+    if (typeInfo != null) {
+      result.possible().add(typeInfo.property());
+    }
+    try {
+      if (mapper.getSerializerProviderInstance().findValueSerializer(type)
+          instanceof BeanSerializerBase bean) {
+        bean.properties().forEachRemaining(it -> add((BeanPropertyWriter) it, result));
+      }
+    } catch (JsonMappingException notWritable) {
+      // A class that is only read, such as a builder, needs no valid serializer.
+    }
+    return result;
+  }
+
+  private static void add(BeanPropertyWriter writer, Names names) {
+    if (writer instanceof RecordGetters.Getter getter) {
+      names.recordGetters().add(writer.getName());
+      if (getter.isAlwaysNeeded()) {
+        names.possible().add(writer.getName());
+      }
+      return;
+    }
+    names.possible().add(writer.getName());
+    if (!writer.isVirtual() && !writer.isUnwrapping() && !new Inclusion(writer).mayOmit()) {
+      names.certain().add(writer.getName());
+    }
+  }
+
+  /** Gives access to the {@code @JsonInclude} rule that Jackson has resolved for a property. */
+  private static final class Inclusion extends BeanPropertyWriter {
+    Inclusion(BeanPropertyWriter original) {
+      super(original);
+    }
+
+    boolean mayOmit() {
+      return getType().isPrimitive()
+          ? _suppressableValue != null && !MARKER_FOR_EMPTY.equals(_suppressableValue)
+          : _suppressableValue != null || _suppressNulls;
+    }
+  }
+}

@@ -1,0 +1,204 @@
+package io.pekkoraft.internal.core.common.jackson;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Command;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Slow;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.core.common.jackson.GeneratedValues.Sample;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.serialization.SerializerWithStringManifest;
+import org.apache.pekko.testkit.javadsl.TestKit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Sends values of {@linkplain GeneratedValues generated types} along each path on which the library
+ * stores the application's values. {@code -Dvalues.seed} and {@code -Dvalues.count} select others.
+ */
+@Slow
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class GeneratedValuesTest {
+  private static final int JACKSON_CBOR = 33;
+
+  /** More than the number of values after which the library trusts a lossless class. */
+  private static final int REPETITIONS = 20;
+
+  private List<Sample> samples;
+  private ActorSystem system;
+  private Serialization serialization;
+
+  /** Accepts a value and returns the way to read it, or throws to refuse the value. */
+  private interface Write {
+    Callable<Object> accept(Object value) throws Exception;
+  }
+
+  @BeforeAll
+  void generate(@TempDir Path directory) throws Exception {
+    samples =
+        GeneratedValues.generate(
+            Long.getLong("values.seed", 1), Integer.getInteger("values.count", 250), directory);
+    var loader = samples.getFirst().value().getClass().getClassLoader();
+    system = ActorSystem.create("values", ConfigFactory.load("in-memory.conf"), loader);
+    serialization = SerializationExtension.get(system);
+  }
+
+  @AfterAll
+  void stop() {
+    TestKit.shutdownActorSystem(system);
+  }
+
+  @Test
+  @DisplayName("whatever survives jackson-cbor survives our serializer, and its old data opens")
+  void survivesLikeInPekko() {
+    var plain =
+        (SerializerWithStringManifest) serialization.serializerByIdentity().apply(JACKSON_CBOR);
+    var own = CborValueSerializer.of(serialization);
+    var survivors = samples.stream().filter(it -> survives(plain, it.value())).toList();
+
+    assertThat(survivors).hasSizeGreaterThan(samples.size() / 4);
+    for (var sample : survivors) {
+      var value = sample.value();
+      assertThat(survives(own, value)).as(sample.source()).isTrue();
+      assertThat(own.deserialize(plain.toBinary(value), JACKSON_CBOR, own.manifest(value)).get())
+          .as(sample.source())
+          .isEqualTo(value);
+    }
+  }
+
+  @Test
+  @DisplayName("a command is applied as it was proposed, or is refused")
+  void commands() throws Exception {
+    var codec = new PekkoCommandCodec(serialization);
+    check(
+        samples,
+        value -> {
+          var bytes = codec.encodeProposal(value).bytes();
+          return () -> codec.decode(bytes);
+        });
+  }
+
+  @Test
+  @DisplayName("a request reaches another node as it was sent, or is refused")
+  void remoteRequests() throws Exception {
+    var codec = new PekkoCommandCodec(serialization);
+    check(
+        samples,
+        value -> {
+          var received = codec.decodeRequest(codec.encodeRequest(value));
+          return () -> received;
+        });
+  }
+
+  @Test
+  @DisplayName("a timer applies the command that it was started with, or is refused")
+  void timerCommands() throws Exception {
+    var codec = new PekkoCommandCodec(serialization);
+    var timers = new TimerChanges(codec, () -> true);
+    var finalized = RuntimeState.INITIAL.withFormatVersion(FormatVersions.OF_0_5_0);
+    check(
+        samples,
+        value -> {
+          var start = new TimerChange.Start("timer", Duration.ZERO, (Command<?>) value);
+          var timer = timers.apply(List.of(start), LogIndex.of(1), finalized).iterator().next();
+          return () -> codec.decode(timer.command());
+        });
+  }
+
+  @Test
+  @DisplayName("a state machine's state is restored as it was, or its snapshot is refused")
+  void states() throws Exception {
+    var format = SnapshotFormat.serialized(serialization);
+    check(
+        samples,
+        value -> {
+          var out = new ByteArrayOutputStream();
+          format.write(value, out);
+          format.verify(value, new ByteArrayInputStream(out.toByteArray()));
+          return () -> format.read(new ByteArrayInputStream(out.toByteArray()));
+        });
+  }
+
+  @Test
+  @DisplayName("an event, a snapshot or a durable state is recovered as it was, or is refused")
+  void valuesOfEntities() throws Exception {
+    var codec = new PayloadCodec(Adapter.toTyped(system));
+    check(
+        samples,
+        value -> {
+          var payload = codec.encodeAsync(value).join();
+          return () -> codec.decode(payload);
+        });
+  }
+
+  @Test
+  @DisplayName(
+      "a row is read as it was put, or is refused, unless a format rounds one of its times")
+  void rows() throws Exception {
+    var codec = new PayloadCodec(Adapter.toTyped(system));
+    check(
+        samples.stream().filter(it -> !it.hasTimeFormat()).toList(),
+        value -> {
+          var copy = new AtomicReference<>();
+          var payload = codec.encodeAsync(value, copy::set).join();
+          if (codec.differenceOfRow(value, copy.get()).isPresent()) {
+            throw new IllegalArgumentException();
+          }
+          return () -> codec.decode(payload);
+        });
+  }
+
+  /** Checks that exactly the values that survive the serializer are accepted. */
+  private void check(List<Sample> candidates, Write write) throws Exception {
+    var own = CborValueSerializer.of(serialization);
+    var refused = new ArrayList<Sample>();
+    for (var sample : candidates) {
+      var survives = survives(own, sample.value());
+      for (var i = 0; i < (survives ? REPETITIONS : 1); i++) {
+        Callable<Object> read;
+        try {
+          read = write.accept(sample.value());
+        } catch (Exception refusal) {
+          assertThat(survives).as("%s%n%s", refusal, sample.source()).isFalse();
+          refused.add(sample);
+          continue;
+        }
+        assertThat(read.call()).as(sample.source()).isEqualTo(sample.value());
+      }
+    }
+    assertThat(refused).hasSizeBetween(candidates.size() / 10, candidates.size() * 2 / 3);
+  }
+
+  private static boolean survives(SerializerWithStringManifest serializer, Object value) {
+    try {
+      return value.equals(
+          serializer.fromBinary(serializer.toBinary(value), serializer.manifest(value)));
+    } catch (Exception notSerializable) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,212 @@
+package io.pekkoraft.javadsl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.core.transport.request.ClientMessageFormat;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.protocol.ClientMessage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what happens to a value that serialization would change. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ChangedValueTest {
+  private static final PeerId PEER = PeerId.of("p1");
+  private static final String CHANGE = "Order.line changes from Discounted to Line";
+
+  @AutoClose("shutdownTestKit")
+  private ActorTestKit kit;
+
+  private volatile boolean isCorrected;
+
+  static class Line {
+    long cents = 100;
+  }
+
+  static class Discounted extends Line {
+    long discount = 30;
+  }
+
+  record Order(Line line) implements Command<Long>, CborSerializable {}
+
+  record OrderLater() implements Command<Long>, CborSerializable {}
+
+  record Remind(@JsonFormat(pattern = "yyyy-MM-dd HH:mm VV") ZonedDateTime at)
+      implements Command<Long>, CborSerializable {}
+
+  /** Counts its commands. */
+  private final class Orders extends StateMachine<Long> {
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return (context, count, command) -> {
+        var later =
+            command instanceof OrderLater
+                ? new Order(isCorrected ? new Line() : new Discounted())
+                : command;
+        return Effect()
+            .persist(count + 1)
+            .thenStartTimer("later", Duration.ofDays(1), later)
+            .thenReply(count + 1);
+      };
+    }
+  }
+
+  @BeforeAll
+  void start(@TempDir Path directory) {
+    kit =
+        ActorTestKit.create(
+            ConfigFactory.parseMap(
+                    Map.of(
+                        "pekko-raft.data-dir",
+                        directory.toString(),
+                        "pekko.actor.serialization-bindings.\"" + OwnOrder.class.getName() + "\"",
+                        "jackson-cbor"))
+                .withFallback(ConfigFactory.load("long-timeouts.conf")));
+  }
+
+  @Test
+  @DisplayName("a command is refused by the leader and by a remote sender, which name the field")
+  void command() throws Exception {
+    var group = RaftGroup.spawn(kit.system(), "commands", Set.of(PEER), Orders::new);
+    var order = new Order(new Discounted());
+
+    assertThatThrownBy(() -> await(group.propose(order)))
+        .hasCauseInstanceOf(CommandRefused.class)
+        .hasMessageContaining(CHANGE);
+    var request =
+        new ClientMessage.Propose<>(order, kit.<StatusReply<Long>>createTestProbe().ref());
+    assertThatThrownBy(
+            () -> new ClientMessageFormat(SerializationExtension.get(kit.system())).write(request))
+        .hasMessageContaining(CHANGE);
+    assertThat(await(group.propose(new Order(new Line())))).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName(
+      "a command whose timer would change fails alone, even in a corrected release's replay")
+  void timer() throws Exception {
+    var group = RaftGroup.spawn(kit.system(), "timers", Set.of(PEER), Orders::new);
+    var reminder = new Remind(ZonedDateTime.parse("2030-01-01T10:00+01:00[Europe/Berlin]"));
+    assertThat(await(group.propose(reminder))).isEqualTo(1);
+
+    assertThatThrownBy(() -> await(group.propose(new OrderLater())))
+        .hasCauseInstanceOf(CommandFailed.class)
+        .hasMessageContaining(CHANGE);
+    assertThat(await(RaftClient.start(group).propose(reminder))).isEqualTo(2);
+
+    isCorrected = true;
+    await(group.admin().restartPeer(PEER));
+    assertThat(await(RaftClient.start(group).propose(new OrderLater()))).isEqualTo(3);
+  }
+
+  @Test
+  @DisplayName("an entry from before the upgrade was finalized starts its timer as in 0.4.0")
+  void timerOfRelease040() {
+    var codec = new PekkoCommandCodec(SerializationExtension.get(kit.system()));
+    var start = new TimerChange.Start("later", Duration.ZERO, new Order(new Discounted()));
+
+    assertThat(
+            new TimerChanges(codec, () -> true)
+                .apply(List.of(start), LogIndex.of(1), RuntimeState.INITIAL))
+        .hasSize(1);
+  }
+
+  record Price(long cents) implements CborSerializable {
+    Price {
+      cents *= 100;
+    }
+  }
+
+  record Name(String name) implements CborSerializable {
+    public String getName() {
+      return name.strip();
+    }
+  }
+
+  static final class Tagged extends ArrayList<String> {
+    String tag;
+  }
+
+  record Basket(List<String> items) implements CborSerializable {}
+
+  record Index(Map<String, Long> counts) implements CborSerializable {}
+
+  @Test
+  @DisplayName("the journal refuses a value that a class, a constructor or a getter changes")
+  void event() {
+    var tagged = new Tagged();
+    tagged.tag = "gift";
+
+    assertRefused(new Order(new Discounted()), CHANGE);
+    assertRefused(new Price(1), "Price.cents changes");
+    assertRefused(new Name(" ann "), "Name.name changes");
+    assertRefused(new Basket(tagged), "Basket.items changes from Tagged to ArrayList");
+    assertRefused(new Index(new TreeMap<>(String.CASE_INSENSITIVE_ORDER)), "loses its comparator");
+    assertRefused(new Remind(ZonedDateTime.parse("2030-01-01T10:00:01Z")), "extend the pattern");
+  }
+
+  record Hash(@JsonValue byte[] bytes) {}
+
+  record Signed(Set<Hash> hashes, Set<TimeUnit> units) implements CborSerializable {}
+
+  record OwnOrder(Line line) {}
+
+  @Test
+  @DisplayName("the journal accepts an equivalent copy, and any copy of the application's binding")
+  void acceptedEvent() {
+    var codec = new PayloadCodec(kit.system());
+    var hashes = Set.of(new Hash(new byte[] {1}), new Hash(new byte[] {2}));
+
+    assertThat(codec.encodeAsync(new Signed(hashes, EnumSet.of(TimeUnit.DAYS)))).isCompleted();
+    assertThat(codec.encodeAsync(new OwnOrder(new Discounted()))).isCompleted();
+  }
+
+  private void assertRefused(Object event, String change) {
+    assertThatThrownBy(() -> new PayloadCodec(kit.system()).encodeAsync(event).join())
+        .hasCauseInstanceOf(CommandRefused.class)
+        .hasMessageContaining(change);
+  }
+
+  private static <T> T await(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(1, TimeUnit.MINUTES);
+  }
+}
