@@ -59,6 +59,10 @@ public final class DeclaredType {
         || ClassUtil.isJDKClass(type.getRawClass()) && !type.isJavaLangObject();
   }
 
+  public JavaType javaType() {
+    return type;
+  }
+
   public boolean hasRawClass(Class<?> rawClass) {
     return type.hasRawClass(rawClass);
   }
