@@ -392,6 +392,9 @@ final class Leader extends Role {
    */
   @Override
   void onApplyFailed() {
+    if (commands.rejectFailedEntry()) {
+      return;
+    }
     commands.applyFailed();
     reads.refuse(commands.admission().cannotApplyError());
     transfer.start(successors.inTurn(peer.applyRetry().failedAttempts()), Cause.APPLY_FAILED);

@@ -448,7 +448,7 @@ public final class ClientMessageFormat {
         var bytes =
             provider.getAttribute(REQUEST_TYPE) instanceof Class<?> request
                 ? codec.encodeResult(value, request)
-                : codec.encode(value);
+                : codec.encodeRequest(value);
         out.writeBinary(bytes.array(), bytes.offset(), bytes.size());
       }
     }
@@ -459,7 +459,7 @@ public final class ClientMessageFormat {
       public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
         return (T)
             ((PekkoCommandCodec) context.getAttribute(CODEC))
-                .decode(Bytes.wrap(in.getBinaryValue()));
+                .decodeRequest(Bytes.wrap(in.getBinaryValue()));
       }
     }
 
