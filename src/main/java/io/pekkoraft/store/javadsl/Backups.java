@@ -150,8 +150,8 @@ public final class Backups {
    * by nodes with other names or at other paths, or a cluster that runs on copies of these
    * directories has written to the location.
    *
-   * <p>Call this method only on the original cluster, after all copies have stopped. Data that such
-   * a copy has archived may no longer be restorable afterward.
+   * <p>Call this method on the original cluster. The claim fails while another cluster is writing
+   * the archive. Data that a copy has archived may no longer be restorable afterward.
    *
    * @return a stage that completes when the archive makes progress again. It fails with a {@link
    *     BackupException} if the ownership check has not failed, if the archive belongs to another
