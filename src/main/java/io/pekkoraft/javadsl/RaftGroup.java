@@ -13,6 +13,7 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
@@ -22,6 +23,7 @@ import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LeaderRouter;
 import io.pekkoraft.internal.core.group.NotificationSource;
+import io.pekkoraft.internal.core.group.PeerDataCheck;
 import io.pekkoraft.internal.core.group.PeerFactory;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.PeerStorage;
@@ -204,12 +206,19 @@ public final class RaftGroup {
     requireNonNull(nodes, "nodes must not be null");
     var founders = Configuration.of(nodes.keySet());
     registerNodes(system, name, self, nodes, machine, settings);
-    return spawn(
-        groupPeers(system, name, nodes.keySet()),
-        PeerId.sorted(Set.of(self)),
-        founders,
-        machine,
-        settings);
+    var group =
+        spawn(
+            groupPeers(system, name, nodes.keySet()),
+            PeerId.sorted(Set.of(self)),
+            founders,
+            machine,
+            settings);
+    if (RaftNode.get(system).mayHaveUnlistedMembers(name)) {
+      // A founding member that has lost its disk may list no other node, and must still find this
+      // one.
+      RaftNode.get(system).announce(name, self);
+    }
+    return group;
   }
 
   /**
@@ -291,6 +300,7 @@ public final class RaftGroup {
               + ". Create the actor system with the name in the list of nodes, and set"
               + " pekko.remote.artery.canonical.hostname and .port to the address there.");
     }
+    DurableStorage.require(system);
     PeerStorage.requireOwnDirectory(
         system, name, self, PeerId.sorted(nodes.keySet()), settings.values());
     requireCanSpawn(system, name, Set.of(self), machine, settings);
@@ -306,6 +316,7 @@ public final class RaftGroup {
     PeerFactory.validateAndOpenJournal(system, name, machine.get(), settings.values());
     GroupNames.get(system).takeForPlainGroup(name);
     ownPeers.forEach(id -> PeerRegistry.get(system).requireNotRunning(name, id));
+    ownPeers.forEach(id -> PeerDataCheck.beforeSpawn(system, name, id, settings.values()));
   }
 
   /**
@@ -328,6 +339,9 @@ public final class RaftGroup {
     var name = peers.group();
     if (ownPeers.equals(founders.peers())) {
       PeerStorage.requireNoLostGroup(system, name, ownPeers, settings.values());
+    }
+    if (!founders.equals(Configuration.NONE)) {
+      PeerStorage.requireNoRenamedPeers(system, name, ownPeers, settings.values());
     }
     var guardian =
         system.systemActorOf(

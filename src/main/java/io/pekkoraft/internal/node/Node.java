@@ -6,10 +6,13 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.PlacementOperations;
 import io.pekkoraft.internal.cluster.placement.StoreSettings;
 import io.pekkoraft.internal.cluster.placement.cluster.GossipAccelerator;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.group.PeerDataCheck;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.ops.status.RolloutLatch;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
@@ -74,9 +77,16 @@ public final class Node implements Extension {
     if (storeSettings.isPresent() && environment.isReal && Placement.hasDataDir(system)) {
       RocksDbDependency.require();
     }
+    var storesData = environment.isReal && Placement.hasDataDir(system);
+    if (storesData) {
+      DurableStorage.require(system);
+    }
     DataDirectory.requireNoRestore(DataDirectory.of(system), IllegalStateException::new);
     if (!config.hasPath(MIGRATING)) {
       DataDirectory.requireNoMigration(DataDirectory.of(system));
+    }
+    if (storesData) {
+      PeerDataCheck.requireLogsInConfiguredJournal(system, PlacementTable.GROUP, raft);
     }
 
     // 2. Create the placement, which assigns replicas to nodes.
@@ -105,9 +115,7 @@ public final class Node implements Extension {
 
     // 5. Set up backups, status reporting and health checks.
     var temporaryFiles =
-        environment.isReal && Placement.hasDataDir(system)
-            ? DataDirectory.of(system)
-            : System.getProperty("java.io.tmpdir");
+        storesData ? DataDirectory.of(system) : System.getProperty("java.io.tmpdir");
     var machines = new MachineSnapshots(system, placement, temporaryFiles);
     this.maintenance = store.map(it -> new StoreMaintenance(system, cluster, it, machines));
     BackupNode.get(system)

@@ -121,7 +121,7 @@ public final class GroupDeletion {
    * be replayed, because that must not prevent its deletion.
    */
   private CompletionStage<Optional<Recovered>> journalOf(PeerId peer) {
-    return PeerStorage.edit(system, group, peer, settings, recovered -> List.of())
+    return PeerStorage.editUnchecked(system, group, peer, settings, recovered -> List.of())
         .handle((recovered, failure) -> Optional.ofNullable(recovered));
   }
 

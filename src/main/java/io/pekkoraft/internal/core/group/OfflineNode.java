@@ -93,7 +93,7 @@ public final class OfflineNode implements FounderStorage {
   }
 
   private void edit(String group, PeerId peer, Function<Recovered, List<PeerEvent>> edit) {
-    var stored = PeerStorage.edit(system, group, peer, settings, edit);
+    var stored = PeerStorage.editUnchecked(system, group, peer, settings, edit);
     try {
       stored.toCompletableFuture().orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     } catch (CompletionException e) {

@@ -3,10 +3,12 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.persistence.JournalEraser;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.raft.snapshotfile.FileSnapshotStorage;
@@ -17,8 +19,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -58,6 +63,10 @@ public final class PeerStorage {
     return settings.wal().journalPluginId().equals(PeerSettings.Wal.EMBEDDED);
   }
 
+  static boolean usesJournalInMemory(PeerSettings settings) {
+    return TestPlugins.JOURNALS_IN_MEMORY.contains(settings.wal().journalPluginId());
+  }
+
   static PeerPersistence persistenceOf(String group, PeerId id, PeerSettings settings) {
     return new PeerPersistence(
         PeerPersistence.persistenceId(group, id),
@@ -75,7 +84,17 @@ public final class PeerStorage {
   }
 
   static Path snapshotDirectory(String group, PeerId id, PeerSettings settings) {
-    return Path.of(settings.snapshots().directory(), group, id.value());
+    return snapshotDirectory(group, settings).resolve(id.value());
+  }
+
+  /**
+   * Returns the directory that contains the snapshot directories of a group's peers. Peers with a
+   * journal in memory start empty each time, and delete the snapshots that they find. They use a
+   * separate tree, so that they never find the snapshots of a durable group.
+   */
+  private static Path snapshotDirectory(String group, PeerSettings settings) {
+    return Path.of(
+        settings.snapshots().directory(), usesJournalInMemory(settings) ? "@in-memory" : "", group);
   }
 
   /**
@@ -140,6 +159,27 @@ public final class PeerStorage {
                 + self
                 + ", or with an empty directory if the node is new.");
       }
+    }
+  }
+
+  /**
+   * Checks that {@code founders}, the founding members on this node, will not bootstrap an empty
+   * group beside data that the node holds under other peer ids. Only the embedded journal is
+   * checked.
+   *
+   * @throws IllegalArgumentException if only other peers of the group have a log here
+   */
+  public static void requireNoRenamedPeers(
+      ActorSystem<?> system, String group, SortedSet<PeerId> founders, PeerSettings settings) {
+    if (!usesEmbeddedJournal(settings)
+        || founders.stream().anyMatch(founder -> hasEventsOf(system, group, founder))) {
+      return;
+    }
+    var stored = new TreeSet<>(peersInEmbeddedJournal(system, group, settings));
+    if (!stored.isEmpty()) {
+      throw new IllegalArgumentException(
+          "The data directory [%s] holds group %s with the peers %s, but the group was spawned with %s. Spawn the stored peers, and change the members if they need other ids. To discard the data, call RaftGroup.of(system, name, peers).delete()."
+              .formatted(DataDirectory.of(system), group, stored, founders));
     }
   }
 
@@ -215,8 +255,7 @@ public final class PeerStorage {
    * Returns the peers of the group that have a snapshot directory on this node. This method blocks.
    */
   static List<PeerId> peersWithSnapshots(String group, PeerSettings settings) {
-    var directories =
-        Path.of(settings.snapshots().directory(), group).toFile().listFiles(File::isDirectory);
+    var directories = snapshotDirectory(group, settings).toFile().listFiles(File::isDirectory);
     return Stream.ofNullable(directories)
         .flatMap(Stream::of)
         .map(directory -> PeerId.of(directory.getName()))
@@ -258,6 +297,24 @@ public final class PeerStorage {
    */
   public static CompletionStage<Done> erase(
       ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {
+    // Delete the journal last. If a crash left snapshots without a journal, PeerDataCheck would
+    // take
+    // them for the data of an unknown group.
+    return CompletableFuture.runAsync(
+            () -> {
+              SnapshotDirectories.get(system).unregister(group, peer);
+              SimulatedRuntime.of(system)
+                  .ifPresentOrElse(
+                      runtime -> runtime.deleteSnapshots(group, peer),
+                      () -> deleteSnapshots(snapshotDirectory(group, peer, settings)));
+            },
+            RaftDispatchers.blocking(system))
+        .thenCompose(deleted -> eraseJournal(system, group, peer, settings))
+        .thenApplyAsync(done -> done, RaftDispatchers.blocking(system));
+  }
+
+  static CompletionStage<Done> eraseJournal(
+      ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {
     var erased = new CompletableFuture<Done>();
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(
@@ -266,16 +323,7 @@ public final class PeerStorage {
                     failure.ifPresentOrElse(
                         erased::completeExceptionally, () -> erased.complete(Done.done()))),
             "raft-eraser-" + ERASER_COUNT.incrementAndGet());
-    return erased.thenApplyAsync(
-        done -> {
-          SnapshotDirectories.get(system).unregister(group, peer);
-          SimulatedRuntime.of(system)
-              .ifPresentOrElse(
-                  runtime -> runtime.deleteSnapshots(group, peer),
-                  () -> deleteSnapshots(snapshotDirectory(group, peer, settings)));
-          return done;
-        },
-        RaftDispatchers.blocking(system));
+    return erased;
   }
 
   private static void deleteSnapshots(Path ofPeer) {
@@ -285,6 +333,7 @@ public final class PeerStorage {
 
   /**
    * Appends events to the journal of a peer that is not running; see {@link JournalEditor#edit}.
+   * Fails if the journal does not pass the {@link PeerDataCheck}.
    */
   public static CompletionStage<Recovered> edit(
       ActorSystem<?> system,
@@ -292,7 +341,38 @@ public final class PeerStorage {
       PeerId peer,
       PeerSettings settings,
       Function<Recovered, List<PeerEvent>> edit) {
+    var guard = PeerDataCheck.of(system, group, peer, settings);
+    var journal = persistenceOf(group, peer, settings);
+    var factory = journal.factory(journalLoss(system, settings), NodeUpgrade.OF_NEW_NODES, guard);
+    return JournalEditor.edit(system, factory, edit);
+  }
+
+  /** Like {@link #edit}, for a caller that deliberately replaces or deletes the peer's data. */
+  static CompletionStage<Recovered> editUnchecked(
+      ActorSystem<?> system,
+      String group,
+      PeerId peer,
+      PeerSettings settings,
+      Function<Recovered, List<PeerEvent>> edit) {
     return JournalEditor.edit(
         system, persistenceOf(group, peer, settings).factory(journalLoss(system, settings)), edit);
+  }
+
+  /** Reads the journal of a peer that is not running. This method blocks. */
+  static Recovered readJournal(
+      ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {
+    return await(editUnchecked(system, group, peer, settings, recovered -> List.of()));
+  }
+
+  static <T> T await(CompletionStage<T> journalAccess) {
+    try {
+      return journalAccess.toCompletableFuture().orTimeout(2, TimeUnit.MINUTES).join();
+    } catch (CompletionException e) {
+      throw new IllegalStateException(
+          "The journal of a Raft peer can't be accessed. Check its disk or database, and start"
+              + " again. Cause: "
+              + e.getCause(),
+          e.getCause());
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.snapshotfile;
 
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
@@ -63,6 +64,15 @@ public final class SnapshotDirectory {
   public static SnapshotMeta check(Path directory, SnapshotId id) {
     try (var reading = SnapshotFileReader.open(new OperatingSystemFiles(), directory, id)) {
       return reading.check();
+    }
+  }
+
+  /** Returns the metadata of a committed snapshot, or empty if its header can't be read. */
+  public static Optional<SnapshotMeta> header(Path directory, SnapshotId id) {
+    try (var reading = SnapshotFileReader.open(new OperatingSystemFiles(), directory, id)) {
+      return Optional.of(reading.meta());
+    } catch (SnapshotException e) {
+      return Optional.empty();
     }
   }
 }

@@ -58,6 +58,10 @@ final class SnapshotFileReader implements SnapshotStorage.OpenSnapshot {
     }
   }
 
+  SnapshotMeta meta() {
+    return meta;
+  }
+
   @Override
   public Bytes read(long offset, int maxBytes) {
     if (offset < 0 || maxBytes < 0) {

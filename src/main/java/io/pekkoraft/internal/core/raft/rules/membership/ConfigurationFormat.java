@@ -78,6 +78,11 @@ public final class ConfigurationFormat {
     return new VersionedConfiguration(LogIndex.of(stored.index()), configuration(stored.members()));
   }
 
+  /** Returns the group in a result of {@link #encode(GroupId, VersionedConfiguration)}. */
+  public static GroupId groupOf(Bytes encoded) {
+    return GroupId.of(SNAPSHOT.decode(encoded.array(), encoded.offset(), encoded.size()).group());
+  }
+
   private static Members members(Configuration from) {
     var incarnations = new TreeMap<String, Long>();
     from.incarnations().forEach((peer, its) -> incarnations.put(peer.value(), its.value()));

@@ -1,13 +1,22 @@
-package io.pekkoraft.internal.cluster.placement.node;
+package io.pekkoraft.internal.core.common.files;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.DisplayName;
@@ -15,9 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class DurableStorageTest {
-  private static final String HOST = "10.1.2.3";
+  private static final Optional<String> HOST = Optional.of("10.1.2.3");
+  private static final Optional<String> LOOPBACK = Optional.of("127.0.0.1");
   private static final String CONTAINER =
       """
       11 10 0:2 / /m/memory rw shared:3 - tmpfs none rw
@@ -26,18 +38,21 @@ class DurableStorageTest {
       13 10 0:3 / /m/disk rw - tmpfs none rw
       14 13 8:2 / /m/disk rw - xfs /dev/b rw
       15 11 8:3 / /m/memory/my\\040disk rw - ext4 /dev/c rw
+      16 10 0:4 / /m/shared rw - nfs4 server:/export rw
       """;
 
   private static Config config(Object directory, String settings) {
     return ConfigFactory.parseString(
             "pekko-raft { data-dir = \"%s\"\n%s }".formatted(directory, settings))
-        .withFallback(ConfigFactory.defaultReference());
+        .withFallback(ConfigFactory.defaultReferenceUnresolved())
+        .resolve();
   }
 
   @ParameterizedTest
   @CsvSource({
     "/m/memory/n1, in memory",
     "/m/empty, emptyDir",
+    "/m/shared/n1, network file system",
     "/m/disk2, root file system",
     "/m/disk/../n1, root file system"
   })
@@ -47,10 +62,13 @@ class DurableStorageTest {
     assertThatThrownBy(() -> DurableStorage.require(config(directory, ""), HOST, CONTAINER))
         .hasMessageContainingAll(directory, kind, allow + "on");
     assertThatThrownBy(
-            () -> DurableStorage.require(config(directory, allow + "off"), "127.0.0.1", CONTAINER))
+            () -> DurableStorage.require(config(directory, allow + "off"), LOOPBACK, CONTAINER))
+        .hasMessageContaining(kind);
+    assertThatThrownBy(
+            () -> DurableStorage.require(config(directory, ""), Optional.empty(), CONTAINER))
         .hasMessageContaining(kind);
     DurableStorage.require(config(directory, allow + "on"), HOST, CONTAINER);
-    DurableStorage.require(config(directory, ""), "127.0.0.1", CONTAINER);
+    DurableStorage.require(config(directory, ""), LOOPBACK, CONTAINER);
   }
 
   @Test
@@ -72,21 +90,66 @@ class DurableStorageTest {
         .hasMessageContainingAll("snapshots.dir", "in memory");
   }
 
-  @Test
-  @DisplayName("a storing node of a cluster does not start on the default directory")
-  void defaultDirectory() {
+  private static ActorSystem<Void> start(String include, String settings) {
     var config =
         ConfigFactory.parseString(
                 """
-                include "pekko-raft"
-                pekko.actor.provider = cluster
+                include "%s"
                 pekko.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
+                %s
                 """
-                    .formatted(FreePorts.next()))
+                    .formatted(include, FreePorts.next(), settings))
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve();
-    assertThatThrownBy(() -> ActorSystem.create(Behaviors.empty(), "default", config).terminate())
-        .hasStackTraceContaining("pekko-raft.data-dir has its default");
+    return ActorSystem.create(Behaviors.empty(), "default", config);
+  }
+
+  private static String lineThatKeepsTheData() {
+    return "pekko-raft.data-dir = \"" + Path.of("data/journal").toAbsolutePath() + "\"";
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pekko-raft", "pekko-raft-cluster", "pekko-raft-persistence"})
+  @DisplayName("a storing node does not start on the default directory, and names the line to add")
+  void defaultDirectory(String include) {
+    assertThatThrownBy(() ->
+            start(include, include.endsWith("persistence") ? "" : "pekko.actor.provider = cluster")
+                .terminate())
+        .hasStackTraceContaining(lineThatKeepsTheData());
+  }
+
+  @Test
+  @DisplayName("a node of plain groups needs a directory for a peer, but not for a client")
+  void plainGroups() {
+    var system = start("pekko-raft-node", "");
+    try {
+      var self = PeerId.of("n1");
+      var nodes = Map.of(self, system.address());
+      var settings = RaftSettings.create(system);
+
+      RaftGroup.of(system, "remote", nodes, settings);
+      assertThatThrownBy(() -> RaftGroup.spawn(system, "g", self, nodes, SumMachine::new, settings))
+          .hasMessageContaining(lineThatKeepsTheData());
+    } finally {
+      system.terminate();
+    }
+  }
+
+  @Test
+  @DisplayName("a group without an include for nodes logs the directory that it creates")
+  void logsNewDirectory(@TempDir Path parent) {
+    var directory = parent.resolve("new");
+    var system = start("pekko-raft-peers", "pekko-raft.data-dir = \"" + directory + "\"");
+    var logger = (Logger) LoggerFactory.getLogger(DurableStorage.class);
+    logger.setLevel(Level.INFO);
+    try {
+      LoggingTestKit.info("Creating the data directory [" + directory + "]")
+          .expect(system, () -> RaftGroup.spawn(system, "g", PeerId.setOf("p1"), SumMachine::new));
+    } finally {
+      logger.setLevel(null);
+      system.terminate();
+      system.getWhenTerminated().toCompletableFuture().join();
+    }
   }
 
   @Test
@@ -97,6 +160,6 @@ class DurableStorageTest {
             .withFallback(config("/m/disk/n1", ""));
     assertThatThrownBy(() -> DurableStorage.require(config, HOST, CONTAINER))
         .hasMessageContaining("only in tests");
-    DurableStorage.require(config, "127.0.0.1", CONTAINER);
+    DurableStorage.require(config, LOOPBACK, CONTAINER);
   }
 }

@@ -1,32 +1,56 @@
-package io.pekkoraft.internal.cluster.placement.node;
+package io.pekkoraft.internal.core.common.files;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.core.common.files.DataDirectory;
+import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.slf4j.LoggerFactory;
 
 /**
- * Prevents a cluster node from storing replicas on ephemeral storage, which does not outlive its
- * container or machine: an in-memory file system, a Kubernetes {@code emptyDir} volume, or the root
- * file system of a container. Replication does not protect such data, because a rolling update
- * would replace the disks of all nodes, one after the other.
+ * Prevents a node from storing its data where the next start may not find it: in the default data
+ * directory, which depends on the working directory, or on ephemeral storage, which does not
+ * outlive its container or machine. Replication does not protect ephemeral data, because a rolling
+ * update would replace the disks of all nodes, one after the other. Network file systems are
+ * refused too, because the files rely on the locks and the fsync of a local disk.
  *
- * <p>The setting {@code pekko-raft.placement.allow-ephemeral-storage} allows such storage anyway.
+ * <p>The check applies with the includes for nodes and for the journal. The setting {@code
+ * pekko-raft.placement.allow-ephemeral-storage} allows any file system.
  */
-public final class DurableStorage {
+public final class DurableStorage implements Extension {
+  private static final ExtensionKey<DurableStorage> ID = new ExtensionKey<>(DurableStorage::new);
+  private static final Set<String> NETWORK_TYPES = Set.of("nfs", "nfs4", "cifs", "smb3");
   private static final String DATA_DIR = "pekko-raft.data-dir";
   private static final String DEFAULT_DATA_DIR = "data/journal";
   private static final String ALLOW = "pekko-raft.placement.allow-ephemeral-storage";
   private static final Path MOUNT_INFO = Path.of("/proc/self/mountinfo");
   private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[?::1]?");
 
-  private DurableStorage() {}
+  private DurableStorage(ActorSystem<?> system) {
+    var config = system.settings().config();
+    var directory = DataDirectory.of(system);
+    // With Pekko's persistence test kit, the configured directory is replaced and never used.
+    var isUsed = directory.equals(config.getString(DATA_DIR));
+    var hasInclude =
+        config.getBoolean("pekko-raft.node.enabled") || IncludedConfigs.hasPersistence(config);
+    if (hasInclude && (isUsed || config.getBoolean(DataDirectory.TEMPORARY))) {
+      require(config, system.address().getHost(), mountInfo());
+    }
+    if (Files.notExists(Path.of(directory))) {
+      LoggerFactory.getLogger(DurableStorage.class)
+          .info("Creating the data directory [{}].", Path.of(directory).toAbsolutePath());
+    }
+  }
 
   /**
    * A mounted file system, as listed in {@code /proc/self/mountinfo}.
@@ -56,6 +80,9 @@ public final class DurableStorage {
       if (type.equals("tmpfs") || type.equals("ramfs")) {
         return Optional.of("in memory (" + type + ")");
       }
+      if (NETWORK_TYPES.contains(type)) {
+        return Optional.of("on a network file system (" + type + ")");
+      }
       if (root.contains("/kubernetes.io~empty-dir/")) {
         return Optional.of("on an emptyDir volume");
       }
@@ -66,33 +93,32 @@ public final class DurableStorage {
   }
 
   /**
-   * Checks that the configured data and snapshot directories are suitable for the replicas of a
-   * cluster. The check creates no files.
+   * Checks the data and snapshot directories, once for each actor system. Call this method before
+   * any file is created. If the data directory does not exist, its absolute path is logged.
    *
-   * <p>A <em>temporary</em> directory is one that the node deletes when it stops (see {@link
-   * DataDirectory#TEMPORARY}). It counts as ephemeral storage.
-   *
-   * @param host the host of this node's address. By default, ephemeral storage is allowed if this
-   *     is a loopback address
-   * @throws IllegalArgumentException if the check finds a directory on ephemeral storage although
-   *     that is not allowed, or if the data directory is not temporary and {@code
-   *     pekko-raft.data-dir} still has its default value
+   * @throws IllegalArgumentException if a directory is unsuitable
    */
-  public static void require(Config config, String host) {
-    require(config, host, mountInfo());
+  public static void require(ActorSystem<?> system) {
+    ID.apply(system);
   }
 
-  static void require(Config config, String host, String mountInfo) {
+  /**
+   * Checks the directories in {@code config}.
+   *
+   * @param host the host of this node's address, or empty without remoting. By default, any storage
+   *     is allowed on a loopback address, where all nodes share one machine, as in tests and demos
+   */
+  static void require(Config config, Optional<String> host, String mountInfo) {
     var isAllowed =
         config.getString(ALLOW).equals("auto")
-            ? LOOPBACK.matcher(host).matches()
+            ? host.filter(LOOPBACK.asMatchPredicate()).isPresent()
             : config.getBoolean(ALLOW);
     if (config.getBoolean(DataDirectory.TEMPORARY)) {
-      if (!isAllowed) {
+      if (!isAllowed && host.isPresent()) {
         throw new IllegalArgumentException(
             DataDirectory.TEMPORARY
                 + " = on deletes the data when the node stops, but this node has the address "
-                + host
+                + host.get()
                 + ". Include pekko-raft-test only in tests. If the data may be lost, set "
                 + ALLOW
                 + " = on.");
@@ -104,10 +130,12 @@ public final class DurableStorage {
           DATA_DIR
               + " has its default, "
               + DEFAULT_DATA_DIR
-              + ", but this node stores the data of a cluster. Set it to an absolute path on a disk"
-              + " that outlives the node. Any data that the node already has is in "
-              + Path.of(DEFAULT_DATA_DIR).toAbsolutePath()
-              + ".");
+              + ", so a start from another working directory would find no data. Set an absolute"
+              + " path on a disk that outlives the node. This line keeps any data that the node has"
+              + " stored from the current working directory: "
+              + DATA_DIR
+              + " = "
+              + ConfigUtil.quoteString(Path.of(DEFAULT_DATA_DIR).toAbsolutePath().toString()));
     }
     for (var key : List.of(DATA_DIR, "pekko-raft.snapshots.dir")) {
       if (!isAllowed && !config.getString(key).isEmpty()) {
@@ -132,9 +160,9 @@ public final class DurableStorage {
               + directory
               + " is "
               + kind.get()
-              + ", so restarting the nodes would destroy the cluster's data. Use a persistent"
-              + " volume (on Kubernetes, a StatefulSet), or store the data only on other nodes by"
-              + " setting pekko-raft.placement.role. If the data may be lost, set "
+              + ", where acknowledged data can be lost. Use a persistent local disk or block volume"
+              + " (on Kubernetes, a StatefulSet). In a Pekko Cluster, pekko-raft.placement.role can"
+              + " keep the data on other nodes. If the data may be lost, set "
               + ALLOW
               + " = on.");
     }
