@@ -39,6 +39,7 @@ public final class Network {
   private final Oracles oracles;
   private final SplittableRandom random;
   private final Set<PeerId> peers;
+  private final int founderCount;
   private final Set<PeerId> isolated = new TreeSet<>();
   private final Map<PeerId, Endpoint> endpoints = new TreeMap<>();
   private final SimulatedReleases releases = new SimulatedReleases();
@@ -178,6 +179,7 @@ public final class Network {
    */
   Network(World world, Trace trace, Oracles oracles, Set<PeerId> peers) {
     this.peers = peers;
+    this.founderCount = peers.size();
     this.oracles = oracles;
     this.world = world;
     this.trace = trace;
@@ -372,6 +374,17 @@ public final class Network {
       @Override
       public void send(PeerId to, PeerEnvelope envelope) {
         Network.this.send(node, to, envelope);
+      }
+
+      /** Real nodes must accept newcomers before a peer can join. */
+      @Override
+      public boolean mayHaveUnlistedMembers() {
+        return peers.size() > founderCount;
+      }
+
+      @Override
+      public Set<PeerId> knownPeers() {
+        return peers;
       }
 
       @Override

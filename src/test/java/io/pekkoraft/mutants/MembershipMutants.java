@@ -148,6 +148,46 @@ final class MembershipMutants {
                 "initialConfiguration.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(
+            "a founder does not listen for later members",
+            "own: a group is bootstrapped only once",
+            Scenario.FOUNDERS_LOSE_DISKS,
+            edit(
+                "internal/core/raft/identity/GroupFormation.java",
+                "? LISTENING_ROUNDS : 0",
+                "? 0 : 0")),
+        mutant(
+            "a removed founder ignores the answer of a later member",
+            "own: a group is bootstrapped only once",
+            Scenario.FOUNDERS_LOSE_DISKS,
+            edit(
+                "internal/core/raft/identity/GroupFormation.java",
+                "!founders.contains(other.getKey())",
+                "false")),
+        mutant(
+            "a duplicate group forgets at a restart that it has stopped",
+            "own: a group is bootstrapped only once",
+            Scenario.DUPLICATE_GROUP,
+            edit(
+                "internal/core/raft/peer/PeerState.java",
+                "stage(new PeerEvent.GroupForced(identity));",
+                "")),
+        mutant(
+            "a group that has grown yields to its duplicate",
+            "own: a group is bootstrapped only once",
+            Scenario.DUPLICATE_GROUP,
+            edit(
+                "internal/core/raft/identity/OtherGroupDetector.java",
+                "NewStart.of(state.groupId()).orElse(LogIndex.ZERO)",
+                "state.membership().version()")),
+        mutant(
+            "one node without a leader stops a group of several voters",
+            "own: a group is bootstrapped only once",
+            Scenario.DUPLICATE_GROUP,
+            edit(
+                "internal/core/raft/identity/OtherGroupDetector.java",
+                "state.otherVoters().isEmpty()",
+                "true")),
+        mutant(
             "a removed peer is not notified of its removal",
             "§6",
             Scenario.REMOVAL_NOTICE,

@@ -328,6 +328,8 @@ enum Scenario implements LongFunction<String> {
   REMOVED_LEADER(10, MembershipScenarios::removedLeader),
   UNKNOWN_CANDIDATE(20, MembershipScenarios::unknownCandidate),
   LOST_DISK(20, MembershipScenarios::lostDisk),
+  FOUNDERS_LOSE_DISKS(8, MembershipScenarios::foundersLoseDisks),
+  DUPLICATE_GROUP(1, new UnitTests("core.raft.identity.DuplicateGroupTest")),
   OTHER_GROUP(10, MembershipScenarios::otherGroup),
   REMOVAL_NOTICE(10, MembershipScenarios::removalNotice),
   UNREACHABLE_VOTER(10, MembershipScenarios::unreachableVoter),

@@ -66,6 +66,12 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * another incarnation. The peer stores this mismatch in its journal, so that the rule still holds
  * after a restart.
  *
+ * <p>If all founding members start with empty disks at once, as a sole founding member always does,
+ * only a later member can tell them that the group exists. Where the group can have such members,
+ * the founding members therefore first <em>listen</em> for three seconds, and do not bootstrap a
+ * group if a later member answers. {@link OtherGroupDetector} stops a second group that was
+ * bootstrapped because no later member could be reached.
+ *
  * <p>A group that was deliberately deleted on this node may still be running on other nodes. A
  * founding member normally ignores a mismatch that such a group reports, so that it can still be a
  * founding member of the replacement. It waits until the other founding members have deleted the
@@ -84,6 +90,15 @@ public final class GroupFormation {
    * How long another founding member may take to start before its absence is logged as a warning.
    */
   private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(1);
+
+  /**
+   * The interval and the number of the rounds in which a founding member listens. The total exceeds
+   * the time that other nodes need to reconnect. Counting rounds keeps a pause of this process from
+   * using up that time.
+   */
+  private static final Duration LISTENING_INTERVAL = Duration.ofMillis(300);
+
+  private static final int LISTENING_ROUNDS = 10;
 
   private final PeerSetup setup;
   private final Configuration founders;
@@ -114,6 +129,8 @@ public final class GroupFormation {
    */
   private int discoveryRounds;
 
+  private int listeningRoundsLeft;
+
   private Optional<RaftEvent.GroupNotJoined> lastReport = Optional.empty();
 
   /**
@@ -138,11 +155,12 @@ public final class GroupFormation {
             .map(PeerIdentity::incarnation)
             .orElseGet(() -> Incarnation.of(setup.environment().random().nextLong()));
     this.formerGroup = recovered.map(PeerIdentity::formerGroup).orElse(GroupId.NONE);
+    this.listeningRoundsLeft = looksForLaterMembers() ? LISTENING_ROUNDS : 0;
     var events = new ArrayList<PeerEvent>();
     if (recovered.isEmpty()) {
       events.add(new PeerCreated(incarnation));
     }
-    if (isFirstFounder() && founders.peers().size() == 1) {
+    if (isFirstFounder() && founders.peers().size() == 1 && !mayGroupExist()) {
       events.addAll(foundGroup());
     }
     if (events.isEmpty()) {
@@ -207,6 +225,20 @@ public final class GroupFormation {
 
   // Bootstrapping a group.
 
+  private boolean looksForLaterMembers() {
+    return !discoveredFounders().equals(Configuration.NONE) && network().mayHaveUnlistedMembers();
+  }
+
+  /** Returns true if this peer is still listening, or a later member of a group has answered. */
+  private boolean mayGroupExist() {
+    return listeningRoundsLeft > 0
+        || (looksForLaterMembers()
+            && groupsOfOthers.entrySet().stream()
+                .anyMatch(other ->
+                    !founders.contains(other.getKey())
+                        && !other.getValue().equals(network().deletedGroup())));
+  }
+
   private boolean isFirstFounder() {
     return !discoveredFounders().equals(Configuration.NONE)
         && awaitedFounders().stream().allMatch(other -> setup.id().compareTo(other) < 0);
@@ -267,6 +299,7 @@ public final class GroupFormation {
   private void foundIfAllAreEmpty() {
     var discoveredFounders = discoveredFounders();
     if (isFirstFounder()
+        && !mayGroupExist()
         && awaitedFounders().stream()
             .map(discoveryRequests::get)
             .allMatch(
@@ -412,13 +445,25 @@ public final class GroupFormation {
 
   public void retryDiscovery() {
     if (incarnationDurable && joining.isEmpty()) {
+      listeningRoundsLeft = Math.max(0, listeningRoundsLeft - 1);
       discoverGroup();
+      if (looksForLaterMembers()) {
+        foundIfAllAreEmpty(); // A sole founding member receives no request that would trigger this.
+      }
     }
   }
 
   private void discoverGroup() {
-    var others = founders.peersExcept(setup.id());
+    var others = new TreeSet<>(founders.peersExcept(setup.id()));
+    if (looksForLaterMembers()) {
+      others.addAll(network().knownPeers());
+      others.remove(setup.id());
+    }
     others.forEach(this::sendDiscovery);
+    if (listeningRoundsLeft > 0) {
+      timers.startSingleTimer(RETRY, RETRY, LISTENING_INTERVAL);
+      return;
+    }
     if (!others.isEmpty()) {
       timers.startSingleTimer(RETRY, RETRY, setup.settings().electionTimeout().max());
     }
@@ -512,6 +557,9 @@ public final class GroupFormation {
       return "belongs to no group and waits until a group adds it. Add "
           + setup.id()
           + " to an existing group, for example with `pekko-raft ctl add`";
+    }
+    if (listeningRoundsLeft > 0 && founders.peers().size() == 1) {
+      return "listens for an existing group for a few seconds before it bootstraps a new one";
     }
     return discoveryRequests.values().stream()
         .filter(other -> founders.contains(other.from()))

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.identity;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
@@ -8,15 +9,19 @@ import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.OtherGroup;
+import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.slf4j.event.Level;
 
 /**
  * Detects that this peer and another peer disagree about their group, which indicates a
@@ -30,6 +35,11 @@ import java.util.TreeMap;
  * only voter of its own group and could elect itself, while the leader of the real group keeps
  * sending it entries. The detector prevents that peer from leading; see {@link
  * #isExpectedByOtherGroup}.
+ *
+ * <p>The founding members of a group that has grown may also lose their disks, and bootstrap a
+ * <em>duplicate</em> of the group while they cannot reach its later members. Such a peer stops for
+ * good when the original group proves that it knows the peer under another incarnation; see {@link
+ * #retireIfDuplicate}.
  */
 public final class OtherGroupDetector {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -55,6 +65,11 @@ public final class OtherGroupDetector {
    * voter of its own group. See {@link #isExpectedByOtherGroup}.
    */
   private Optional<OtherLeader> otherLeader = Optional.empty();
+
+  /** The last question to another group; see {@link #retireIfDuplicate}. */
+  private Optional<Question> question = Optional.empty();
+
+  private record Question(GroupId group, long askedAt) {}
 
   /**
    * The leader of another group that regards this peer as one of its members.
@@ -95,6 +110,7 @@ public final class OtherGroupDetector {
     var from = envelope.message().from();
     var now = context.nanoTime();
     updateOtherLeader(envelope, now);
+    retireIfDuplicate(envelope, now);
     otherGroupPeers.values().removeIf(sender -> now - sender.heardAt() > REPORT_INTERVAL_NANOS);
     var before = otherGroupPeers.get(from);
     if (before == null && otherGroupPeers.size() >= Configuration.MAX_PEERS) {
@@ -114,6 +130,68 @@ public final class OtherGroupDetector {
         outbox.sendNow(from, new OtherGroup(state.id()));
       }
     }
+  }
+
+  /**
+   * Asks the other group whether it knows this peer, and retires this peer if the group knows it
+   * under another incarnation. A mere message proves nothing, because any group can try to add this
+   * peer. A group with several voters yields only to a group that has a leader, so that one
+   * forgotten node with an old disk cannot stop it.
+   */
+  private void retireIfDuplicate(PeerEnvelope envelope, long now) {
+    var message = envelope.message();
+    if (!mayBeDuplicate()
+        || state.configuration().contains(message.from())
+        || envelope.group().equals(GroupId.NONE)
+        || envelope.group().equals(context.deletedGroup())) {
+      return;
+    }
+    var asked = question.filter(it -> it.group().equals(envelope.group()));
+    if (message instanceof IncarnationMismatch report) {
+      if (asked.isPresent() && report.receiverIncarnation().equals(state.incarnation())) {
+        state.retire(envelope.group());
+        context.peerEventLog().log(Level.ERROR, "{}", describeRetirement());
+      }
+      return;
+    }
+    var interval = context.settings().electionTimeout().max().toNanos();
+    if ((message instanceof AppendEntries || state.otherVoters().isEmpty())
+        && !(message instanceof PeerMessage.Formation)
+        && !(message instanceof OtherGroup)
+        && asked.filter(it -> now - it.askedAt() < interval).isEmpty()) {
+      question = Optional.of(new Question(envelope.group(), now));
+      outbox.sendNow(
+          message.from(),
+          new DiscoverGroup(
+              state.id(),
+              state.incarnation(),
+              state.identity().initialConfiguration(),
+              Optional.empty(),
+              Optional.empty()));
+    }
+  }
+
+  /**
+   * Returns true if the configured founding members have bootstrapped this group, and its members
+   * have never changed. That excludes the original, which has grown, and any group that an operator
+   * has restored or recovered.
+   */
+  private boolean mayBeDuplicate() {
+    var identity = state.identity();
+    return identity.formerGroup().equals(GroupId.NONE)
+        && identity.initialConfiguration().contains(state.id())
+        && !wasFoundedByOthers()
+        && state.membership().version().equals(NewStart.of(state.groupId()).orElse(LogIndex.ZERO));
+  }
+
+  private String describeRetirement() {
+    return "has stopped for good: it bootstrapped group "
+        + state.groupId()
+        + " with an empty disk, although it is a member of group "
+        + state.identity().formerGroup()
+        + ". That group lacks any writes that this peer has acknowledged since. Restart the node"
+        + " with its former data directory, or see \"Two groups have the same name\" in"
+        + " docs/raft/troubleshooting.md";
   }
 
   private void updateOtherLeader(PeerEnvelope envelope, long now) {
@@ -137,10 +215,10 @@ public final class OtherGroupDetector {
    * is normally assumed if the peer is the only voter of a group whose founding members (its
    * initial peers) differ from the founding members that this peer is now configured with, and the
    * leader of another group has recently been replicating to it. Such a peer must not lead, because
-   * its clients expect the other group.
+   * its clients expect the other group. Also returns true if this peer has retired.
    */
   public boolean isExpectedByOtherGroup() {
-    return recentOtherLeader().isPresent();
+    return state.identity().isRetired() || recentOtherLeader().isPresent();
   }
 
   private Optional<OtherLeader> recentOtherLeader() {
@@ -197,6 +275,9 @@ public final class OtherGroupDetector {
    * report, for example because neither conflict has been seen recently.
    */
   public Optional<String> problem() {
+    if (state.identity().isRetired()) {
+      return Optional.of(describeRetirement());
+    }
     return recentOtherLeader().map(this::describe).or(this::discoveryProblem);
   }
 

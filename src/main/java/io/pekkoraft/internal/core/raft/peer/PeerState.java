@@ -55,12 +55,12 @@ public final class PeerState {
   private final MemoryBudget.Account memory;
   private final RaftEventLog peerEventLog;
   private final Runnable requestFlush;
-  private final PeerIdentity identity;
   private final RaftLog log;
   private final Membership membership;
 
   private final ElapsedClock clock;
   private final IncarnationCheck incarnationCheck = new IncarnationCheck(this);
+  private PeerIdentity identity;
   private TermAndVote termAndVote;
   private long promisedLease;
   private long replyBarrier;
@@ -133,6 +133,12 @@ public final class PeerState {
 
   public Incarnation incarnation() {
     return identity.incarnation();
+  }
+
+  /** Durably stops this peer from voting and leading; see {@link PeerIdentity#retiredBy}. */
+  public void retire(GroupId original) {
+    identity = identity.retiredBy(original);
+    stage(new PeerEvent.GroupForced(identity));
   }
 
   /**

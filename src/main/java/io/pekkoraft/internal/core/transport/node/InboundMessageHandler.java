@@ -126,6 +126,9 @@ final class InboundMessageHandler {
       onAnnouncement(announcement);
       return;
     }
+    if (message instanceof PeerDelivery delivery) {
+      announceIfUnknown(delivery);
+    }
     var sender = senderOf(message);
     if (sender.isEmpty()) {
       dropFromUnknownSender(message);
@@ -236,6 +239,18 @@ final class InboundMessageHandler {
     }
   }
 
+  /**
+   * Treats the message of a peer without a known address as its announcement, if this node accepts
+   * newcomers. Otherwise a founding member that lists no later member would never hear its group.
+   */
+  private void announceIfUnknown(PeerDelivery delivery) {
+    if (acceptNewcomers
+        && peerAddresses.hasLocator(delivery.group())
+        && peerAddresses.of(delivery.group(), delivery.sender()).isEmpty()) {
+      onAnnouncement(new PeerAnnouncement(delivery.from(), delivery.group(), delivery.sender()));
+    }
+  }
+
   private void deliver(Address from, PeerDelivery delivery) {
     if (accepts(from, delivery)) {
       tell(delivery);
@@ -248,6 +263,7 @@ final class InboundMessageHandler {
    * it is also recorded, so that the peer's reply may be coalesced too.
    */
   private void deliverCoalesced(PeerDelivery delivery) {
+    announceIfUnknown(delivery);
     var from = senderOf(delivery);
     if (from.isEmpty()) {
       dropFromUnknownSender(delivery);

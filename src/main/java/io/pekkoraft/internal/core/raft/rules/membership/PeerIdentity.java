@@ -63,6 +63,22 @@ public record PeerIdentity(
     return new PeerIdentity(incarnation, GroupId.NONE, Configuration.NONE, group);
   }
 
+  /**
+   * Returns this identity after the peer has learned that its group duplicates {@code original}.
+   * The peer takes an incarnation that its own group does not know, so it never votes or leads
+   * again. Release 0.4.0 draws the same conclusion from the result.
+   */
+  public PeerIdentity retiredBy(GroupId original) {
+    var unknown = Incarnation.of(~incarnation.value());
+    return new PeerIdentity(unknown, group, initialConfiguration, original);
+  }
+
+  /** Returns true if this identity results from {@link #retiredBy}. */
+  public boolean isRetired() {
+    return !formerGroup.equals(GroupId.NONE)
+        && initialConfiguration.incarnations().containsValue(Incarnation.of(~incarnation.value()));
+  }
+
   /** Returns the identity of a peer that has not bootstrapped or joined a group yet. */
   public static PeerIdentity of(Incarnation incarnation) {
     return new PeerIdentity(incarnation, GroupId.NONE, Configuration.NONE);
