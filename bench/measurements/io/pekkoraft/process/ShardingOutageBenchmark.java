@@ -20,7 +20,7 @@ import shop.SweepingShop;
 /**
  * Measures the outage of Cluster Sharding on three nodes for {@code docs/benchmarks.md}. Runs only
  * when it is named. {@code -Dprocess.downing} selects from {@code quorum,resolver,tuned-resolver},
- * and {@code -Dprocess.faults} from {@code KILL,SILENT_HOST}.
+ * and {@code -Dprocess.faults} from {@code KILL,SILENT_HOST,TERM}.
  */
 @Processes
 class ShardingOutageBenchmark {
@@ -78,6 +78,7 @@ class ShardingOutageBenchmark {
           var cluster =
               new ShopCluster(
                   name, SweepingShop.class, TestMatrix.groups(), number -> hosts.get(number - 1))) {
+        cluster.useDefaultDowning();
         cluster.set(SHARDING);
         if (database != null) {
           cluster.includeOnly();
@@ -94,7 +95,7 @@ class ShardingOutageBenchmark {
         for (var fault : FAULTS) {
           // A new member has a longer lease for up to 30 s.
           var settling =
-              Duration.ofSeconds(database == null && fault == Fault.SILENT_HOST ? 30 : 2);
+              Duration.ofSeconds(database == null && fault != Fault.TERM ? 30 : 2);
           new Series(network, cluster, fault, settling).run();
         }
       }
@@ -103,7 +104,8 @@ class ShardingOutageBenchmark {
 
   private enum Fault {
     KILL,
-    SILENT_HOST
+    SILENT_HOST,
+    TERM
   }
 
   private record Series(Network network, ShopCluster cluster, Fault fault, Duration settling) {
@@ -125,6 +127,7 @@ class ShardingOutageBenchmark {
         victim.allowExit();
         switch (fault) {
           case KILL -> victim.kill();
+          case TERM -> cluster.signal("TERM", victim.number());
           case SILENT_HOST -> network.cut(List.of(victim), survivors);
         }
         var result = sweep(client);
@@ -138,6 +141,9 @@ class ShardingOutageBenchmark {
             began,
             reads.get(round),
             writes.get(round));
+        if (fault == Fault.TERM) {
+          victim.awaitExit();
+        }
         victim.kill();
         victim.forbidExit();
         network.heal();

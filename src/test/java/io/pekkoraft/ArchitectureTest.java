@@ -106,7 +106,11 @@ class ArchitectureTest {
           "io.micrometer..",
           List.of("..metrics"),
           "org.apache.pekko.cluster..",
-          List.of("..placement.cluster", "..internal.cluster.downing", "io.pekkoraft.projection.*"),
+          List.of(
+              "..common.pekko",
+              "..placement.cluster",
+              "..internal.cluster.downing",
+              "io.pekkoraft.projection.*"),
           "org.apache.pekko.http..",
           List.of("..internal.node.http..", "..management"),
           "org.apache.pekko.projection..",

@@ -55,6 +55,7 @@ public final class ClusterNodes implements AutoCloseable {
         }
       }
       pekko-raft {
+        downing.trust-refused-connections = on # Otherwise each kill would cost a lease.
         election-timeout { min = 1s, max = 2s }
         leadership.disk-timeout = 10s
         node.unreachable-after = 3s

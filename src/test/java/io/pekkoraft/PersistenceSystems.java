@@ -82,6 +82,7 @@ public final class PersistenceSystems implements AutoCloseable {
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off
         pekko.coordinated-shutdown.phases.cluster-exiting.timeout = 60s
         pekko-raft.placement { role = store, node-name = %s }
+        pekko-raft.downing.trust-refused-connections = on # Otherwise each kill would cost a lease.
         pekko-raft.node.unreachable-after = 3s
         pekko-raft.election-timeout { min = 1s, max = 2s }
         """

@@ -61,6 +61,7 @@ final class Nodes implements AutoCloseable {
         coordinated-shutdown { run-by-actor-system-terminate = off, run-by-jvm-shutdown-hook = off }
       }
       pekko-raft {
+        downing.trust-refused-connections = on # Otherwise each kill would cost a lease.
         monitoring.metrics = micrometer
         limits-for-tests.wal.segment-size = 256 KiB
         archive.interval = 500ms

@@ -39,8 +39,30 @@ final class DowningMutants {
             Scenario.FAILED_MEMBER,
             edit(
                 "internal/cluster/downing/rules/DowningNode.java",
-                "evicted.get(member.node()) == Reason.PROCESS_ENDED",
-                "isEvicted(member)")),
+                "return hasEnded(member, now) ||",
+                "return isEvicted(member) ||")),
+        mutant(
+            "downing: refused connections are trusted by default",
+            ONE_SIDE,
+            Scenario.FAILED_MEMBER,
+            edit(
+                "internal/cluster/placement/cluster/DowningSettings.java",
+                "config.getBoolean(\"pekko-raft.downing.trust-refused-connections\")",
+                "true")),
+        mutant(
+            "downing: a downed member is removed before it has stopped",
+            ONE_SIDE,
+            Scenario.FAILED_MEMBER,
+            edit(
+                "internal/cluster/downing/rules/RemovalPermit.java", "uids.contains(uid)", "true")),
+        mutant(
+            "downing: a second process at an address proves the end of the first",
+            ONE_SIDE,
+            Scenario.FAILED_MEMBER,
+            edit(
+                "internal/cluster/downing/rules/RemovalPermit.java",
+                "(trustsAddresses && isSuperseded)",
+                "isSuperseded")),
         mutant(
             "downing: one voter grants a member's lease",
             ONE_SIDE,

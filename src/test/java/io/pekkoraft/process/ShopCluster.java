@@ -46,6 +46,9 @@ final class ShopCluster implements AutoCloseable {
       }
       """;
 
+  /** Without this setting, each kill would cost a test up to the longest member lease. */
+  private static final String TRUST_REFUSALS = "pekko-raft.downing.trust-refused-connections = on";
+
   private final Path directory;
   private final Class<?> main;
   private final int groups;
@@ -76,10 +79,17 @@ final class ShopCluster implements AutoCloseable {
     Files.createDirectories(directory);
     Runtime.getRuntime().addShutdownHook(killAtExit);
 
+    set(TRUST_REFUSALS);
     set("pekko-raft.placement.allow-ephemeral-storage = on"); // The build may run in a container.
     set(
         "pekko.discovery.config.services.shop.endpoints = "
             + nodes(1, 2, 3).stream().map(ShopNode::contactPoint).toList());
+  }
+
+  /** Makes the nodes wait for the lease of a killed node, as they do by default. */
+  void useDefaultDowning() {
+    var start = settings.indexOf(TRUST_REFUSALS);
+    settings.delete(start, start + TRUST_REFUSALS.length());
   }
 
   /** Lets the nodes find each other through seed nodes instead of Cluster Bootstrap. */
@@ -184,14 +194,14 @@ final class ShopCluster implements AutoCloseable {
   }
 
   /**
-   * Requires that the others down a killed node without waiting for its lease.
+   * Requires that the others down a killed node, for the given reason.
    *
    * @param earlier the result of {@link #evictionsOf} before the kill
    */
-  void requireEvictionAsEnded(int number, Set<String> earlier) throws Exception {
+  void requireEviction(int number, Eviction.Reason reason, Set<String> earlier) throws Exception {
     assertThat(poll(() -> evictionsOf(number), all -> !earlier.containsAll(all)))
         .filteredOn(eviction -> !earlier.contains(eviction))
-        .allMatch(eviction -> eviction.contains(Eviction.Reason.PROCESS_ENDED.description()));
+        .allMatch(eviction -> eviction.contains(reason.description()));
   }
 
   void signal(String name, int... numbers) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.TestMatrix;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -38,10 +39,12 @@ class ShopFaultsTest {
   private static final int MINUTES = Integer.getInteger("process.minutes", 0);
   private static final Duration PERIOD = Duration.ofSeconds(30);
 
-  /** Bounds for cold JVMs. Pekko's split brain resolver needs 45 s for either. */
-  private static final Duration OUTAGE_AFTER_KILL = Duration.ofSeconds(10);
+  /**
+   * Bounds for cold JVMs, which include the longest lease, because a new member has that lease.
+   * Pekko's split brain resolver needs 45 s for either.
+   */
+  private static final Duration OUTAGE_AFTER_KILL = Duration.ofSeconds(24);
 
-  /** Includes the longest lease, which a new member has. */
   private static final Duration OUTAGE_AFTER_SILENCE = Duration.ofSeconds(30);
 
   private static final int[] ALL = {1, 2, 3, 4, 5};
@@ -60,6 +63,7 @@ class ShopFaultsTest {
             new ShopCluster("faults", WitnessedShop.class, TestMatrix.groups(), network::addHost);
         var load = new Load(cluster)) {
       var scenario = new Scenario(network, cluster, load, cluster.directory().resolve("witness"));
+      cluster.useDefaultDowning();
       cluster.set("shop.witness = \"%s\"".formatted(scenario.witness()));
       cluster.set("shop.projection-witness = \"%s\"".formatted(scenario.projectionWitness()));
       // An instance must not leave its node just before the kill that is meant for it.
@@ -180,7 +184,7 @@ class ShopFaultsTest {
       var earlier = cluster.evictionsOf(victim);
       load.atFullSpeed(() -> cluster.kill(victim));
       var killed = System.nanoTime();
-      cluster.requireEvictionAsEnded(victim, earlier);
+      cluster.requireEviction(victim, Eviction.Reason.LEASE_EXPIRED, earlier);
       cluster.node(victim).launch();
       awaitAnswers(cluster.anyNode(), OUTAGE_AFTER_KILL.minusNanos(System.nanoTime() - killed));
       recover();

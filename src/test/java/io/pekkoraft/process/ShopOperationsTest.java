@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.TestMatrix;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +86,7 @@ class ShopOperationsTest {
 
     cluster.kill(victim);
 
-    cluster.requireEvictionAsEnded(victim, earlier);
+    cluster.requireEviction(victim, Eviction.Reason.PROCESS_ENDED, earlier);
     load.awaitAnswers(cluster.node(3));
     if (await(backup).exitCode() == 0) {
       Shell.run("backup", "verify", first.toString()).exits(0);

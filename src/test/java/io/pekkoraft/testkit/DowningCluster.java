@@ -53,7 +53,7 @@ final class DowningCluster {
   private final List<String> history = new ArrayList<>();
   private long moveVersion;
 
-  private DowningCluster(long seed, int disks, boolean trustsRefusals) {
+  private DowningCluster(long seed, int disks, boolean optsIntoTrust) {
     this.world = new World(seed, new Trace(0));
     this.random = world.random();
     this.disks = disks;
@@ -61,7 +61,10 @@ final class DowningCluster {
         DowningSettings.of(ConfigFactory.defaultReference(DowningCluster.class.getClassLoader()));
     this.settings =
         new DowningSettings(
-            defaults.lease(), defaults.stopMargin(), trustsRefusals, defaults.maxClockDrift());
+            defaults.lease(),
+            defaults.stopMargin(),
+            optsIntoTrust || defaults.trustRefusedConnections(),
+            defaults.maxClockDrift());
     this.committed =
         SamplePlacement.tableWithDataDirs(disks)
             .withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1, 2, 3)))
@@ -70,9 +73,10 @@ final class DowningCluster {
     step();
   }
 
+  /** Runs a scenario with the default settings, or with trust in refused connections. */
   static DowningCluster run(
-      long seed, int disks, boolean trustsRefusals, Consumer<DowningCluster> scenario) {
-    var cluster = new DowningCluster(seed, disks, trustsRefusals);
+      long seed, int disks, boolean optsIntoTrust, Consumer<DowningCluster> scenario) {
+    var cluster = new DowningCluster(seed, disks, optsIntoTrust);
     try {
       return Watchdog.runSeed(
           "Seed " + seed,
@@ -275,14 +279,19 @@ final class DowningCluster {
             .toList();
     if (active.stream().allMatch(one -> active.stream().allMatch(one::hears))) {
       active.forEach(member -> member.status = Status.UP);
-      for (var member : List.copyOf(members)) {
-        if (!active.contains(member)
-            && active.stream().anyMatch(observer -> !observer.findsAvailable(member))) {
-          if (member.status == Status.EXITING) {
-            member.requireStopped("Pekko removes");
-          }
-          members.remove(member);
-        }
+      var removable =
+          members.stream()
+              .filter(member -> !active.contains(member))
+              .filter(member ->
+                  active.stream()
+                      .anyMatch(
+                          observer -> member.isSuperseded || !observer.findsAvailable(member)))
+              .toList();
+      // The oldest active member is Pekko's leader.
+      if (removable.stream()
+          .allMatch(member -> member.status == Status.EXITING || active.get(0).mayRemove(member))) {
+        removable.forEach(member -> member.requireStopped("Pekko removes"));
+        members.removeAll(removable);
       }
     }
   }

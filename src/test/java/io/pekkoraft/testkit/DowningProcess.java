@@ -34,6 +34,10 @@ final class DowningProcess implements DowningEnvironment {
   final int host;
   Status status = Status.JOINING;
   boolean isAlive = true;
+
+  /** Another process has asked to join with the address of this one. */
+  boolean isSuperseded;
+
   long diskStalledUntil;
 
   private final DowningCluster cluster;
@@ -107,7 +111,7 @@ final class DowningProcess implements DowningEnvironment {
     pausedSince = world.now() > pausedUntil + slack ? world.now() : pausedSince;
     pausedUntil = Math.max(pausedUntil, world.now() + nanos(seconds));
     var lease = (long) (cluster.settings.lease().toNanos() / clockRate);
-    var grace = pausedUntil - pausedSince + slack > lease / 2 ? lease : 0;
+    var grace = pausedUntil - pausedSince + slack > lease * 3 / 5 ? lease : 0;
     excusedUntil =
         Math.max(
             excusedUntil, pausedUntil + grace + slack + cluster.settings.stopMargin().toNanos());
@@ -155,6 +159,10 @@ final class DowningProcess implements DowningEnvironment {
         other.self, world.now() - lastHeard.getOrDefault(other, world.now()) < HEARTBEAT_TIMEOUT);
   }
 
+  boolean mayRemove(DowningProcess other) {
+    return node.removalPermit().allows(other.self.uid(), other.isSuperseded);
+  }
+
   void updateView() {
     var observers = known.stream().filter(this::hears).toList();
     view =
@@ -185,6 +193,9 @@ final class DowningProcess implements DowningEnvironment {
   public void downSelf(String reason) {
     cluster.record(this + " downs itself: " + reason);
     cluster.selfDowned.add(host);
+    if (known.stream().anyMatch(other -> other != this && other.stays() && hears(other))) {
+      status = Status.DOWN;
+    }
     stoppedAt = world.now() + cluster.settings.stopMargin().toNanos();
     world.after(nanos(3), () -> execute(this::kill));
     world.after(nanos(cluster.random.nextDouble(4, 8)), () -> cluster.start(host));

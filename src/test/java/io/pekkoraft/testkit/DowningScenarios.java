@@ -15,13 +15,16 @@ import java.util.function.Consumer;
  * member must have stopped before the other members remove it.
  */
 public final class DowningScenarios {
+  /** Leaves 1.5 s of an outage of 8 s for Cluster Sharding to recover the entities. */
+  private static final double FAILOVER_SECONDS = 6.5;
+
   private DowningScenarios() {}
 
   private static void settled(long seed, int disks, Consumer<DowningCluster> scenario) {
     DowningCluster.run(
         seed,
         disks,
-        true,
+        false,
         cluster -> {
           cluster.runFor(35);
           scenario.accept(cluster);
@@ -110,28 +113,70 @@ public final class DowningScenarios {
     faults.get(random.nextInt(faults.size())).run();
   }
 
-  /** A killed member is removed within 1.5 s, and an isolated one within 8 s, even if it exits. */
+  /** No member is removed while it runs, and a failed one is removed within seconds. */
   public static void failures(long seed) {
+    failedMember(seed);
+    firewall(seed);
+    downedEarly(seed);
+    trustedRefusal(seed);
+  }
+
+  /** A killed or isolated member is removed within 6.5 s, even if it exits. */
+  static void failedMember(long seed) {
     var host = 1 + Math.floorMod(seed, HOSTS.size());
     for (var status : List.of(Status.UP, Status.EXITING)) {
-      settled(
+      for (var isKilled : List.of(true, false)) {
+        settled(
+            seed,
+            3,
+            cluster -> {
+              cluster.on(host).status = status;
+              cluster.runFor(cluster.random.nextDouble(0.5, 1.5));
+              if (isKilled) {
+                cluster.on(host).kill();
+              } else {
+                cluster.partition(List.of(host));
+              }
+              requireRemoved(cluster, host, FAILOVER_SECONDS);
+            });
+      }
+    }
+  }
+
+  /** With trust in refused connections, a killed member is removed within 1.5 s. */
+  static void trustedRefusal(long seed) {
+    var host = 1 + Math.floorMod(seed, HOSTS.size());
+    for (var status : List.of(Status.UP, Status.EXITING)) {
+      DowningCluster.run(
           seed,
           3,
+          true,
           cluster -> {
+            cluster.runFor(35);
             cluster.on(host).status = status;
             cluster.runFor(0.5);
             cluster.on(host).kill();
             requireRemoved(cluster, host, 1.5);
             assertThat(cluster.committed.evictions()).hasSize(status == Status.UP ? 1 : 0);
           });
+    }
+  }
+
+  /** An operator, or a second process with the same address, downs a member that is cut off. */
+  static void downedEarly(long seed) {
+    for (var isSuperseded : List.of(false, true)) {
       settled(
           seed,
           3,
           cluster -> {
-            cluster.on(host).status = status;
-            cluster.runFor(0.5);
-            cluster.partition(List.of(host));
-            requireRemoved(cluster, host, 8);
+            var victim = cluster.on(4);
+            cluster.partition(List.of(4));
+            victim.status = Status.DOWN;
+            victim.isSuperseded = isSuperseded;
+            requireRemoved(cluster, 4, FAILOVER_SECONDS);
+            assertThat(cluster.committed.evictions())
+                .as("the evictions before the removal, which fence the member")
+                .hasSize(1);
           });
     }
   }
@@ -163,7 +208,7 @@ public final class DowningScenarios {
         3,
         cluster -> {
           cluster.on(5).kill();
-          requireRemoved(cluster, 5, 1.5);
+          requireRemoved(cluster, 5, FAILOVER_SECONDS);
           cluster.start(5);
           cluster.on(5).diskStalledUntil = Long.MAX_VALUE;
           cluster.runFor(30);
@@ -173,7 +218,7 @@ public final class DowningScenarios {
         });
   }
 
-  /** A firewall rejects the connections of a running member, and the shortcut is off. */
+  /** A firewall rejects the connections of a running member. */
   static void firewall(long seed) {
     DowningCluster.run(
         seed,
@@ -183,7 +228,7 @@ public final class DowningScenarios {
           cluster.runFor(35);
           cluster.partition(List.of(4));
           cluster.on(4).refuseConnections();
-          requireRemoved(cluster, 4, 8);
+          requireRemoved(cluster, 4, FAILOVER_SECONDS);
         });
   }
 
@@ -195,7 +240,7 @@ public final class DowningScenarios {
         cluster -> {
           cluster.on(4).diskStalledUntil = Long.MAX_VALUE;
           cluster.on(5).kill();
-          cluster.runFor(4);
+          cluster.runFor(8);
           assertThat(cluster.members).as("the members").contains(cluster.on(5));
           requireRemoved(cluster, 5, 3);
         });
@@ -215,7 +260,9 @@ public final class DowningScenarios {
         });
   }
 
-  /** Only one end of a cut link stops, however often it is restarted. */
+  /**
+   * Only one end of a cut link stops, however often it is restarted. Its gossip reaches the others.
+   */
   static void cutLink(long seed) {
     settled(
         seed,
@@ -238,7 +285,7 @@ public final class DowningScenarios {
     DowningCluster.run(
         seed,
         5,
-        true,
+        false,
         cluster -> {
           cluster.loss = 0.03;
           cluster.maxDelaySeconds = 5;

@@ -27,9 +27,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DowningSimulationTest {
   static Stream<Named<LongConsumer>> scenarios() {
     return Stream.of(
-        named("a failed member is removed within seconds", DowningScenarios::failures),
+        named("a failed member is removed within seconds", DowningScenarios::failedMember),
+        named("trust in refusals shortens that wait", DowningScenarios::trustedRefusal),
+        named(
+            "a member that is downed early stays until it has stopped",
+            DowningScenarios::downedEarly),
         named("a member that never had a lease is removed", DowningScenarios::withoutFirstLease),
-        named("without the shortcut, a firewall does no harm", DowningScenarios::firewall),
+        named("a firewall that rejects connections does no harm", DowningScenarios::firewall),
         named("successors learn an eviction first", DowningScenarios::uninformedSuccessor),
         named("a member that an operator downs is evicted", DowningScenarios::downedByOperator),
         named("three of five voters keep their leases", DowningScenarios::fiveVoters),

@@ -81,27 +81,30 @@ public final class JournalScenarios {
         });
   }
 
-  /**
-   * The others down a killed leader within 2 s, and a silent one within 8 s, after it has stopped.
-   */
+  /** The others down a silent or killed leader within 6.5 s, after it has stopped. */
   public static void failover(long seed) {
-    run(
+    Hosts.run(
         seed,
+        3,
         1,
-        load -> {
-          var hosts = load.hosts;
+        hosts -> {
+          hosts.configure("pekko-raft.downing.trust-refused-connections = off");
+          hosts.settle();
+          var load = new EntityLoad(hosts);
+          load.start(Duration.ofMillis(200));
           load.expectFaults();
-          hosts.runFor(Duration.ofSeconds(35)); // New members have longer leases.
+          var limit = Duration.ofMillis(6500);
           for (var fault : List.of(Fault.ISOLATION, Fault.KILL)) {
+            hosts.runFor(Duration.ofSeconds(30)); // New members have longer leases.
             var member = hosts.lastLeaderOf(Placement.groupName(0)).cluster();
-            var limit = Duration.ofSeconds(fault == Fault.KILL ? 2 : 8);
             strike(load, fault, limit);
             hosts.await("the leader's member is down", limit, member::isDown);
             hosts.settle();
           }
           assertThat(hosts.table().evictions())
               .extracting(Eviction::reason)
-              .containsExactly(Eviction.Reason.LEASE_EXPIRED, Eviction.Reason.PROCESS_ENDED);
+              .containsExactly(Eviction.Reason.LEASE_EXPIRED, Eviction.Reason.LEASE_EXPIRED);
+          load.finish();
         });
   }
 

@@ -88,17 +88,17 @@ class MigrationNodeTest {
             + """
             pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
             pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:%s"]
-            pekko-raft { data-dir = "%s", placement { role = absent, replicas = 1 } }
+            pekko-raft { data-dir = "%s", placement { role = "%s", replicas = 1 } }
             """;
     // The node starts first. Otherwise the refusal may end it before its start has returned.
     try (var node =
             MigrationNode.startForCopy(
                 ConfigFactory.parseString(
-                    settings.formatted(FreePorts.next(), port, directory.resolve("b"))));
+                    settings.formatted(FreePorts.next(), port, directory.resolve("b"), "absent")));
         var application =
             MigrationNode.start(
                 ConfigFactory.parseString(
-                    settings.formatted(port, port, directory.resolve("a"))))) {
+                    settings.formatted(port, port, directory.resolve("a"), "")))) {
       Futures.await(node.system().getWhenTerminated());
 
       assertThat(CoordinatedShutdown.get(node.system()).getShutdownReason())

@@ -69,7 +69,7 @@ public final class DowningActor extends AbstractActorWithTimers {
   }
 
   /**
-   * Runs one step of the {@link DowningNode} and publishes the remaining time of this node's lease.
+   * Runs one step of the {@link DowningNode} and publishes this node's lease and removal permit.
    * Exceptions are logged instead of thrown, because a restart of this actor would lose the time at
    * which the lease expires.
    */
@@ -77,6 +77,7 @@ public final class DowningActor extends AbstractActorWithTimers {
     try {
       step.run();
       downing.setRemainingLease(node.remainingLease());
+      downing.setRemovalPermit(node.removalPermit());
     } catch (RuntimeException e) {
       LOG.error("A step of the downing provider has failed. Report this as a bug.", e);
     }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.cluster.downing;
 
+import io.pekkoraft.internal.cluster.downing.rules.RemovalPermit;
 import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
@@ -23,6 +24,7 @@ public final class DowningExtension implements Extension {
 
   private final CompletableFuture<ClusterPlacement> placement = new CompletableFuture<>();
   private volatile Optional<Duration> remainingLease = Optional.empty();
+  private volatile RemovalPermit removalPermit = RemovalPermit.ANY_MEMBER;
 
   private DowningExtension() {}
 
@@ -53,6 +55,14 @@ public final class DowningExtension implements Extension {
 
   void setRemainingLease(Optional<Duration> latest) {
     remainingLease = latest;
+  }
+
+  RemovalPermit removalPermit() {
+    return removalPermit;
+  }
+
+  void setRemovalPermit(RemovalPermit latest) {
+    removalPermit = latest;
   }
 
   /**

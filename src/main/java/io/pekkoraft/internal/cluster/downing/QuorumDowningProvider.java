@@ -21,9 +21,7 @@ public final class QuorumDowningProvider extends DowningProvider {
 
   /**
    * Returns {@code pekko.cluster.down-removal-margin}, which is zero by default. No margin is
-   * needed, because this provider waits until it considers another member stopped before it downs
-   * that member. {@code DowningNode} describes the cases in which such a member may still be
-   * running.
+   * needed, because the {@link RemovalMailbox} keeps a member in the cluster until it has stopped.
    */
   @Override
   public FiniteDuration downRemovalMargin() {
@@ -32,6 +30,11 @@ public final class QuorumDowningProvider extends DowningProvider {
 
   @Override
   public Option<Props> downingActorProps() {
-    return Option.apply(DowningActor.props(() -> new PekkoMembers(Cluster.get(system))));
+    return Option.apply(DowningActor.props(this::connect));
+  }
+
+  private ClusterMembers connect() {
+    StopDeadline.enforce(system);
+    return new PekkoMembers(Cluster.get(system));
   }
 }

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.cluster.node;
 
 import io.pekkoraft.internal.cluster.downing.QuorumFailureDetector;
+import io.pekkoraft.internal.cluster.downing.RemovalMailbox;
+import io.pekkoraft.internal.core.common.pekko.MailboxHooks;
 import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -29,6 +31,10 @@ public final class PekkoHooks {
       var settings = config.getConfig("pekko.cluster.failure-detector");
       new QuorumFailureDetector(settings, system.classicSystem().eventStream())
           .requireAddressFromPekko();
+      MailboxHooks.require(
+          system.classicSystem(),
+          RemovalMailbox.class,
+          "the actors of a downed node could start elsewhere before they have stopped");
     }
     var eventStream = "/" + system.eventStream().path().name();
     if (!config.getObject("pekko.actor.deployment").containsKey(eventStream)) {

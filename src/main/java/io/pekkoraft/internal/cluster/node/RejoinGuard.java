@@ -21,8 +21,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  *
  * <p>This class makes the first of several seed nodes try to join the other seed nodes, without
  * falling back to a cluster of its own. It also forbids Cluster Bootstrap to form a cluster if the
- * node has a saved placement table (the record of which nodes hold the replicas). With a different
- * downing provider, this class does nothing.
+ * node has a saved placement table (the record of which nodes hold the replicas), or no disk on
+ * which it could have saved one. With a different downing provider, this class does nothing.
  */
 public final class RejoinGuard {
   private RejoinGuard() {}
@@ -48,7 +48,8 @@ public final class RejoinGuard {
           classic, FirstSeedMailbox.class, "this node could form a second cluster");
       cluster.join(cluster.seedNodes().stream().skip(1).toList());
     }
-    cluster.restrictBootstrap(ClusterPlacement.hasSavedTable(system));
+    cluster.restrictBootstrap(
+        !Placement.hasDataDir(system) || ClusterPlacement.hasSavedTable(system));
   }
 
   /**

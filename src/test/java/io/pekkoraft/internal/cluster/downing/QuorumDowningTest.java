@@ -104,6 +104,7 @@ class QuorumDowningTest {
             name,
             role,
             """
+            pekko-raft.downing.trust-refused-connections = off # the default
             pekko.remote.artery.advanced.test-mode = on
             pekko.cluster.sharding.rebalance-interval = 500ms
             pekko.coordinated-shutdown.phases.before-service-unbind.timeout = 3m
@@ -226,7 +227,7 @@ class QuorumDowningTest {
           .containsExactlyInAnyOrderElementsOf(victims);
       assertThat(placement.evictions())
           .extracting(Eviction::reason)
-          .containsExactlyInAnyOrder(Reason.PROCESS_ENDED, Reason.LEASE_EXPIRED, Reason.LINK_CUT);
+          .containsExactlyInAnyOrder(Reason.LEASE_EXPIRED, Reason.LEASE_EXPIRED, Reason.LINK_CUT);
     }
   }
 }

@@ -43,10 +43,11 @@ import java.util.stream.Collectors;
  *   <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter
  *       ({@link LeaseGrantor}) that has seen the eviction never renews that member's lease again.
  *   <li>The other members down the evicted member when a quorum of voters has seen the eviction and
- *       the last leases that these voters granted to the member have expired.
+ *       the last leases that these voters granted to the member have expired. Only then does Pekko
+ *       remove the member, even if it was downed earlier (see {@link RemovalPermit}).
  * </ol>
  *
- * For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs
+ * For example, with a lease of 4 s, node C is cut off from A and B at 0 s. At about 4 s, C downs
  * itself, and A proposes to evict C. A and B then wait for the stop margin of 1 s, plus an
  * allowance for clock drift, before they down C. The stop margin is the time that C is given to
  * stop its entities. A node that has just started, or whose renewals are slow, requests a lease of
@@ -54,12 +55,12 @@ import java.util.stream.Collectors;
  * such a node fails, downing it can take correspondingly longer.
  *
  * <p>Any two quorums share a voter, so after step 3 the member cannot hold a lease from any quorum.
- * It has therefore stopped before it is downed, even if the eviction was a misjudgment. There are
- * two exceptions. First, a paused process cannot stop itself. Second, if a quorum of voters sees
- * that a member has closed its connections and refuses new ones, its process is by default assumed
- * to have ended, and the member is downed without waiting for its lease to expire. To cover these
- * cases, the event store (this library's replicated storage for Pekko Persistence) <em>fences</em>
- * an evicted member, which means that it rejects the member's requests.
+ * It has therefore stopped before it is removed, even if the eviction was a misjudgment. There are
+ * two exceptions. First, a paused process cannot stop itself. Second, with {@link
+ * DowningSettings#trustRefusedConnections}, a member that only seems to have crashed is removed
+ * without waiting for its lease to expire. To cover these cases, the event store (this library's
+ * replicated storage for Pekko Persistence) <em>fences</em> an evicted member, which means that it
+ * rejects the member's requests.
  *
  * <p>On every node, this class maintains the node's own lease. On a node that is a voter, it also
  * grants leases. Times are in nanoseconds since the creation of this object. This class is not
@@ -126,6 +127,7 @@ public final class DowningNode {
    */
   private Map<NodeIncarnation, Boolean> detectorOverrides = Map.of();
 
+  private RemovalPermit removalPermit = RemovalPermit.ANY_MEMBER;
   private CompletableFuture<?> proposalInFlight = CompletableFuture.completedFuture(null);
   private long ticks;
   private long lastTickAt;
@@ -167,6 +169,10 @@ public final class DowningNode {
         .map(held -> Duration.ofNanos(held.remainingNanos(clock.getAsLong())));
   }
 
+  public RemovalPermit removalPermit() {
+    return removalPermit;
+  }
+
   public void receive(LeaseMessage message) {
     if (table.isEmpty() || !table.get().id().equals(message.tableId())) {
       return;
@@ -192,14 +198,14 @@ public final class DowningNode {
     var latest = environment.table();
     var members = environment.members();
     var now = clock.getAsLong();
-    // A gap of more than half a lease between two ticks is taken to mean that this process was
+    // A gap of more than 3/5 of a lease between two ticks is taken to mean that this process was
     // paused, for example by garbage collection. All nodes may have been paused together, so extend
     // this node's lease to give the node time to renew it. Further pauses do not extend the lease
     // again until a quorum has renewed it. If the node was evicted during the pause, the event
     // store fences it (see the class comment). If the node is a voter, also give the other members
     // time to renew their leases. A shorter pause needs no special handling, because a lease
     // outlasts it.
-    if (now - lastTickAt > settings.lease().toNanos() / 2) {
+    if (now - lastTickAt > settings.lease().toNanos() * 3 / 5) {
       lease.onResumed(now);
       grantor.onResumed(now);
     }
@@ -251,6 +257,16 @@ public final class DowningNode {
     var quorum = LeaseQuorum.of(next);
     lease.onTable(next.version(), quorum);
     grantor.onTable(next, quorum, now);
+    updateRemovalPermit();
+  }
+
+  private void updateRemovalPermit() {
+    var stopped =
+        detectorOverrides.keySet().stream()
+            .filter(member -> !detectorOverrides.get(member))
+            .map(NodeIncarnation::uid)
+            .collect(Collectors.toSet());
+    removalPermit = RemovalPermit.of(stopped, settings.trustRefusedConnections());
   }
 
   private Optional<String> reasonToStop(long now) {
@@ -367,6 +383,7 @@ public final class DowningNode {
     if (!next.equals(detectorOverrides)) {
       detectorOverrides = next;
       environment.overrideDetector(next);
+      updateRemovalPermit();
     }
   }
 
@@ -425,9 +442,17 @@ public final class DowningNode {
   }
 
   private boolean hasStopped(MemberState member, long now) {
-    return evicted.get(member.node()) == Reason.PROCESS_ENDED
-        || quorumFinds(Findings::ended, member.uid(), now)
-        || quorumFinds(Findings::expired, member.uid(), now);
+    return hasEnded(member, now) || quorumFinds(Findings::expired, member.uid(), now);
+  }
+
+  /**
+   * Returns true if the member's process seems to have exited, and this node trusts that sign.
+   * Voters with another configuration, as during a rolling upgrade, may report it regardless.
+   */
+  private boolean hasEnded(MemberState member, long now) {
+    return settings.trustRefusedConnections()
+        && (evicted.get(member.node()) == Reason.PROCESS_ENDED
+            || quorumFinds(Findings::ended, member.uid(), now));
   }
 
   /**
@@ -481,7 +506,7 @@ public final class DowningNode {
   }
 
   private Optional<Reason> failureOf(MemberState member, long now) {
-    if (quorumFinds(Findings::ended, member.uid(), now)) {
+    if (hasEnded(member, now)) {
       return Optional.of(Reason.PROCESS_ENDED);
     }
     return quorumFinds(Findings::overdue, member.uid(), now)

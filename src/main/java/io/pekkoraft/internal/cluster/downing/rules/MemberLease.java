@@ -37,11 +37,11 @@ final class MemberLease {
   private static final int GAPS_PER_LEASE = 4;
 
   /**
-   * Limits how long {@link #needsNoRenewal} lets the node skip renewals. With the value 10, no
-   * renewal is skipped once a tenth of the configured lease has passed since the last successful
+   * Limits how long {@link #needsNoRenewal} lets the node skip renewals. With the value 8, no
+   * renewal is skipped once an eighth of the configured lease has passed since the last successful
    * renewal was sent.
    */
-  private static final int SKIPPED_PART_OF_LEASE = 10;
+  private static final int SKIPPED_PART_OF_LEASE = 8;
 
   private final DowningSettings settings;
 

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,7 @@ public final class ClusterJoiner {
 
   private final PekkoCluster cluster;
   private final ClusterFounder founder;
+  private final int replicas;
 
   private List<Address> joinTargets = List.of();
   private boolean areTargetsMembers;
@@ -53,16 +55,26 @@ public final class ClusterJoiner {
   /**
    * Creates the joiner for this node.
    *
+   * @param replicas the number of replicas that the groups of a new cluster get
    * @param wallMillis returns the wall-clock time in milliseconds, which is used for the timestamps
    *     of evictions
    * @param store stores the next version of the placement table in the placement group
    */
   public ClusterJoiner(
       PekkoCluster cluster,
+      int replicas,
       LongSupplier wallMillis,
       Function<PlacementTable, CompletionStage<?>> store) {
     this.founder = new ClusterFounder(cluster, wallMillis, store);
     this.cluster = cluster;
+    this.replicas = replicas;
+  }
+
+  public ClusterJoiner(
+      PekkoCluster cluster,
+      LongSupplier wallMillis,
+      Function<PlacementTable, CompletionStage<?>> store) {
+    this(cluster, 1, wallMillis, store);
   }
 
   /**
@@ -78,6 +90,9 @@ public final class ClusterJoiner {
     var self = directory.self();
     if (cluster.isStopping()) {
       return Optional.empty();
+    }
+    if (cluster.provider() == Provider.QUORUM) {
+      cluster.restrictBootstrap(!areDataDirsNew(directory));
     }
     if (table.isEmpty()) {
       if (self.hasJoined()) {
@@ -132,7 +147,7 @@ public final class ClusterJoiner {
    * placement group has committed that decision (see {@link ClusterFounder}). A missing table does
    * not prove that this is the first start, because the node may have lost its disk, or may have no
    * data directory. The first seed node therefore forms a cluster only after all seed nodes have
-   * reported that they have no table.
+   * reported that they have no table, and {@link #areDataDirsNew} is true.
    */
   private void followSeedNodes(NodeDirectory directory, long nowNanos) {
     var self = directory.self().address();
@@ -141,7 +156,8 @@ public final class ClusterJoiner {
     var members = reports.stream().filter(NodeReport::hasJoined).toList();
     var isFirstStart =
         reports.size() == seeds.size()
-            && reports.stream().map(NodeReport::table).allMatch(TableSummary.NONE::equals);
+            && reports.stream().map(NodeReport::table).allMatch(TableSummary.NONE::equals)
+            && areDataDirsNew(directory);
     if (!members.isEmpty()) {
       joinMembers(addresses(members), nowNanos);
     } else if (isFirstStart && seeds.indexOf(self) == 0) {
@@ -151,14 +167,23 @@ public final class ClusterJoiner {
     }
   }
 
+  /**
+   * Returns true if no reachable data directory has a placement table, and these directories are
+   * enough for a majority of a group. Only then may a cluster be formed without the placement
+   * group. Nodes without a data directory prove nothing, because every restart makes them look new,
+   * and a table in their memory may have outlived all data.
+   */
+  private boolean areDataDirsNew(NodeDirectory directory) {
+    var tables =
+        Stream.concat(Stream.of(directory.self()), directory.others().stream())
+            .filter(node -> node.dataDir().isPresent())
+            .map(NodeReport::table)
+            .toList();
+    return tables.size() > replicas / 2 && tables.stream().allMatch(TableSummary.NONE::equals);
+  }
+
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
     var self = rules.directory().self();
-    // Forbid Cluster Bootstrap to form a new cluster if a reachable node that shares this node's
-    // placement table, and is not evicted, has a data directory, because the placement group then
-    // decides when a cluster is formed. If there is no such node, the placement group may no longer
-    // exist: its data may be gone from all disks, while nodes that store no data still hold the
-    // table in memory. Bootstrap must then be able to form a new cluster.
-    cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
       joinOrFound(rules, founder.tick(rules, nowNanos), nowNanos);

@@ -16,9 +16,9 @@ import java.time.Duration;
  * @param lease the normal duration of a member lease, from 2 seconds to 1 hour
  * @param stopMargin the time that a member is given to stop its singletons and entities after its
  *     lease has expired, from 0 seconds to 1 hour
- * @param trustRefusedConnections true to down a member without waiting for its lease to expire if a
- *     quorum of the voters sees that the member has closed its connections and refuses new
- *     connections
+ * @param trustRefusedConnections true to remove a member without waiting for its lease to expire if
+ *     a quorum of the voters sees that its port refuses connections, or if another process has
+ *     taken its address
  * @param maxClockDrift the maximum fraction by which a node's clock may run fast or slow
  */
 public record DowningSettings(

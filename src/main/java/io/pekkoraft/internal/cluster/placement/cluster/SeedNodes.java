@@ -21,14 +21,17 @@ public final class SeedNodes {
    *
    * @param replicas the number of replicas of each group
    * @throws IllegalArgumentException if {@code pekko.cluster.seed-nodes} names only this node, and
-   *     {@code replicas} is greater than 1
+   *     {@code replicas} is greater than 1 or this node stores no data
    */
   public static void requireOtherSeedNode(ActorSystem<?> system, int replicas) {
     var seeds = system.settings().config().getStringList(SEED_NODES);
-    requireOtherSeedNode(seeds, Cluster.get(system).selfAddress(), replicas);
+    var role = system.settings().config().getString("pekko-raft.placement.role");
+    var self = Cluster.get(system).selfMember();
+    requireOtherSeedNode(seeds, self.address(), replicas, role.isEmpty() || self.hasRole(role));
   }
 
-  static void requireOtherSeedNode(List<String> seeds, Address self, int replicas) {
+  static void requireOtherSeedNode(
+      List<String> seeds, Address self, int replicas, boolean storesData) {
     var isOnlySeedNode =
         !seeds.isEmpty() && seeds.stream().map(AddressFromURIString::parse).allMatch(self::equals);
     if (isOnlySeedNode && replicas > 1) {
@@ -40,6 +43,16 @@ public final class SeedNodes {
               + " nodes are expected (pekko-raft.placement.replicas). After a restart, this node"
               + " would form a cluster of its own and never find the others. List the first nodes"
               + " of the cluster in pekko.cluster.seed-nodes, in the same order on each node.");
+    }
+    if (isOnlySeedNode && !storesData) {
+      throw new IllegalArgumentException(
+          "pekko.cluster.seed-nodes names only this node, "
+              + self
+              + ", which stores no data. After a restart, this node would form a second cluster."
+              + " Add a node with the role in pekko-raft.placement.role on each node: "
+              + "pekko.cluster.seed-nodes += \"pekko://"
+              + self.system()
+              + "@HOST:PORT\"");
     }
   }
 }

@@ -34,7 +34,7 @@ class DowningNodeTest implements DowningEnvironment {
   private static final NodeIncarnation ENDED = new NodeIncarnation("n3", 3);
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final DowningSettings SETTINGS =
-      new DowningSettings(Duration.ofSeconds(5), SECOND, false, 0.05);
+      new DowningSettings(Duration.ofSeconds(5), SECOND, true, 0.05);
 
   private final List<NodeIncarnation> downed = new ArrayList<>();
   private List<MemberState> members;
@@ -43,7 +43,7 @@ class DowningNodeTest implements DowningEnvironment {
   private boolean othersAnswerPings = true;
   private boolean losesRenewals;
   private long now;
-  private final DowningNode node = new DowningNode(SELF, SETTINGS, this, () -> now);
+  private DowningNode node = new DowningNode(SELF, SETTINGS, this, () -> now);
 
   @Test
   @DisplayName("a member that is down is not downed again, because a restart reuses its address")
@@ -54,6 +54,30 @@ class DowningNodeTest implements DowningEnvironment {
 
     assertThat(downed).isEmpty();
     assertThat(overrides).containsEntry(ENDED, false);
+  }
+
+  @Test
+  @DisplayName("by default, a node waits for the lease although another node has trusted a refusal")
+  void distrustedEviction() {
+    node =
+        new DowningNode(
+            SELF, new DowningSettings(SETTINGS.lease(), SECOND, false, 0.05), this, () -> now);
+    members = List.of(member(SELF, Status.UP), member(ENDED, Status.DOWN));
+
+    runFor(Duration.ofSeconds(20));
+    assertThat(node.removalPermit().allows(ENDED.uid(), true)).isFalse();
+
+    runFor(Duration.ofSeconds(5));
+    assertThat(node.removalPermit().allows(ENDED.uid(), false)).isTrue();
+  }
+
+  @Test
+  @DisplayName("a node that trusts refusals lets a restarted process replace its predecessor")
+  void trustedRestart() {
+    runHealthyFor(SECOND);
+
+    assertThat(node.removalPermit().allows(OTHER.uid(), false)).isFalse();
+    assertThat(node.removalPermit().allows(OTHER.uid(), true)).isTrue();
   }
 
   @Test

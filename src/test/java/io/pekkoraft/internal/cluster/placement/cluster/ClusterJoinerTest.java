@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final ClusterJoiner joiner =
-      new ClusterJoiner(cluster, () -> 0, next -> new CompletableFuture<>());
+      new ClusterJoiner(cluster, 3, () -> 0, next -> new CompletableFuture<>());
   private Optional<PlacementTable> table =
       Optional.of(
           tableWithDataDirs(3)
@@ -109,6 +109,41 @@ class ClusterJoinerTest {
 
     runForAMinute(n1.seeing(n2, n3));
     assertThat(cluster.joins).contains(nodes(1));
+  }
+
+  @Test
+  @DisplayName("seed nodes without a disk form a cluster only when most disks are known to be new")
+  void seedsWithoutDisk() {
+    table = Optional.empty();
+    var n1 = node(1).withoutTable().withoutDataDir();
+    var n2 = node(2).withoutTable().withoutDataDir();
+    var n3 = node(3).withoutTable().withoutDataDir();
+    var new4 = node(4).withoutTable();
+    var new5 = node(5).withoutTable();
+
+    for (var directory :
+        List.of(
+            n1.seeing(n2, n3), n1.seeing(n2, n3, new4), n1.seeing(n2, n3, new4, new5, node(6)))) {
+      runForAMinute(directory);
+      assertThat(cluster.joins).containsOnly(nodes(2, 3));
+      assertThat(cluster.bootstrapOnlyJoins).isTrue();
+    }
+
+    runForAMinute(n1.seeing(n2, n3, new4, new5));
+    assertThat(cluster.joins).contains(nodes(1));
+    assertThat(cluster.bootstrapOnlyJoins).isFalse();
+  }
+
+  @Test
+  @DisplayName("a node without a disk that has lost contact with all disks may not bootstrap")
+  void tableOnlyInMemory() {
+    var web = node(4).closed().withoutDataDir();
+
+    runForAMinute(web.seeing());
+    assertThat(cluster.bootstrapOnlyJoins).isTrue();
+
+    runForAMinute(web.seeing(node(1).withoutTable(), node(2).withoutTable()));
+    assertThat(cluster.bootstrapOnlyJoins).as("after all data was deleted").isFalse();
   }
 
   @Test

@@ -19,6 +19,7 @@ final class RecordingCluster implements PekkoCluster {
   Provider provider = Provider.QUORUM;
   boolean mayFound = true;
   boolean isStopping;
+  boolean bootstrapOnlyJoins;
 
   @Override
   public long selfUid() {
@@ -50,6 +51,11 @@ final class RecordingCluster implements PekkoCluster {
   @Override
   public boolean mayFound() {
     return mayFound;
+  }
+
+  @Override
+  public void restrictBootstrap(boolean onlyJoins) {
+    bootstrapOnlyJoins = onlyJoins;
   }
 
   @Override
