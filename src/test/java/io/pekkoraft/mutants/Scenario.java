@@ -122,6 +122,7 @@ enum Scenario implements LongFunction<String> {
   STAGGERED_SNAPSHOTS(1, new UnitTests("core.raft.peer.StaggeredSnapshotsTest")),
   ROUND_TRIP(1, new UnitTests("core.common.digest.RoundTripTest")),
   ORDER_OF_SETS(1, new UnitTests("core.common.digest.RoundTripTest#unmodifiableViews")),
+  STORED_VALUES(1, new UnitTests("core.common.jackson.StoredValuesTest")),
   SEALED_TYPE(1, new UnitTests("core.common.digest.RoundTripTest#sealedType")),
   CHANGED_ORDER(1, new UnitTests("core.common.digest.RoundTripTest#changedOrder")),
   ROUND_TRIP_SCHEDULE(1, new UnitTests("core.raft.feature.roundtrip.StateRoundTripsTest")),
