@@ -13,7 +13,6 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
@@ -300,7 +299,6 @@ public final class RaftGroup {
               + ". Create the actor system with the name in the list of nodes, and set"
               + " pekko.remote.artery.canonical.hostname and .port to the address there.");
     }
-    DurableStorage.require(system);
     PeerStorage.requireOwnDirectory(
         system, name, self, PeerId.sorted(nodes.keySet()), settings.values());
     requireCanSpawn(system, name, Set.of(self), machine, settings);
@@ -316,7 +314,6 @@ public final class RaftGroup {
     PeerFactory.validateAndOpenJournal(system, name, machine.get(), settings.values());
     GroupNames.get(system).takeForPlainGroup(name);
     ownPeers.forEach(id -> PeerRegistry.get(system).requireNotRunning(name, id));
-    ownPeers.forEach(id -> PeerDataCheck.beforeSpawn(system, name, id, settings.values()));
   }
 
   /**
@@ -340,6 +337,7 @@ public final class RaftGroup {
     if (ownPeers.equals(founders.peers())) {
       PeerStorage.requireNoLostGroup(system, name, ownPeers, settings.values());
     }
+    ownPeers.forEach(id -> PeerDataCheck.beforeSpawn(system, name, id, settings.values()));
     if (!founders.equals(Configuration.NONE)) {
       PeerStorage.requireNoRenamedPeers(system, name, ownPeers, settings.values());
     }

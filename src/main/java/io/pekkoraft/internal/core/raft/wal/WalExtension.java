@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.files.FileScan;
 import java.io.IOException;
 import java.time.Duration;
@@ -79,6 +80,7 @@ public final class WalExtension implements Extension {
     RuntimeException failureToOpen = null;
     long loss = 0;
     try {
+      DurableStorage.require(Adapter.toTyped(system));
       WalSettings settings = WalSettings.of(config);
       var metrics = metrics(system);
       ReopeningWal reopeningWal =
