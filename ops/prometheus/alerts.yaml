@@ -265,8 +265,8 @@ groups:
         # The second part catches the first event: its counter appears with the value 1, which increase() ignores.
         expr: >
           sum by (job, instance, event) (
-            increase(pekko_raft_warnings_total{event=~"DataLost|IncarnationMismatch|PeerFailed|ApplyFailed|StateDiverged"}[5m]) > 0
-            or (pekko_raft_warnings_total{event=~"DataLost|IncarnationMismatch|PeerFailed|ApplyFailed|StateDiverged"}
+            increase(pekko_raft_warnings_total{event=~"DataLost|IncarnationMismatch|PeerFailed|ApplyFailed|StateDiverged|StateQuarantined"}[5m]) > 0
+            or (pekko_raft_warnings_total{event=~"DataLost|IncarnationMismatch|PeerFailed|ApplyFailed|StateDiverged|StateQuarantined"}
                 unless last_over_time(pekko_raft_warnings_total[1h] offset 5m)))
         labels: {severity: critical}
         annotations:

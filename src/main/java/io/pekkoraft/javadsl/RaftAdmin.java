@@ -18,14 +18,17 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.CatchUpWait;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LeaderRouter;
 import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.group.StateDifferences;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.ChangeMembership;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
@@ -292,6 +295,29 @@ public final class RaftAdmin {
             })
         .thenCompose(
             checked -> router.ask(Retry.AT_MOST_ONCE, replyTo -> new SkipEntry(index, replyTo)));
+  }
+
+  /**
+   * Replaces the states of all other peers with the state of {@code source}, after the states have
+   * diverged (see {@link RaftEvent.StateQuarantined}). {@code source} becomes the leader, even if
+   * the majority has another state. A peer that is down receives the state when it returns.
+   *
+   * <p>Results that clients have received from the other states are not corrected. An interrupted
+   * repair can be repeated, also with another source.
+   *
+   * @param source the voter whose state is right
+   * @param timeout how long to wait, including the transfer of the state
+   * @return a future that completes when all members that answer have the chosen state, with the
+   *     log position from which that state applies. If it fails with {@link
+   *     RaftException.ChangeRefused}, the repair has not begun
+   */
+  public CompletionStage<LogPosition> repairState(PeerId source, Duration timeout) {
+    requireNonNull(source, "source must not be null");
+    requireNonNull(timeout, "timeout must not be null");
+    var deadlineNanos = SystemClock.of(peers.system()).nanoTime() + timeout.toNanos();
+    return peers
+        .<LogPosition>ask(source, ClientMessage.RepairState::new, timeout)
+        .thenCompose(repair -> new StateDifferences(peers).whenRepaired(repair, deadlineNanos));
   }
 
   private static void requireNotApplied(PeerId peer, @Nullable RaftStatus status, LogIndex index) {

@@ -297,6 +297,19 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
+   * Asks a voter to replace the states of all other peers with its own. See {@code
+   * RaftAdmin.repairState}.
+   *
+   * @param replyTo receives the position of the log entry from which the voter's state is that of
+   *     the group, when the voter has stored that state for the other peers
+   */
+  record RepairState(ActorRef<StatusReply<LogPosition>> replyTo) implements Request<LogPosition> {
+    public RepairState {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
    * Asks the leader for its configuration, which may not be committed yet. A {@link
    * MembershipChange} is based on the version of this configuration.
    */

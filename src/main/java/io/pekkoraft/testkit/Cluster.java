@@ -823,6 +823,16 @@ public final class Cluster {
     runFor(Duration.ZERO); // Throws an AssertionError if a comparison has failed.
   }
 
+  /** Like {@link #recover}, but does not wait for a leader. */
+  void healAndStartAll() {
+    for (var i = 0; i < 5; i++) {
+      endFaults();
+      processes.restartAfterEarlierFailures();
+      ids.forEach(this::start);
+      runFor(Duration.ofSeconds(1));
+    }
+  }
+
   /** Returns the settings with which all peers initially start. */
   PeerSettings settings() {
     return shared.settings();

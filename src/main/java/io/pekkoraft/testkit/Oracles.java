@@ -66,6 +66,7 @@ final class Oracles {
   private long changes;
   private long incarnations;
   private boolean toleratesUnserializableEffects;
+  private boolean toleratesDivergence;
 
   /**
    * The channel through which the oracles report a violated rule. Each violation is passed to
@@ -93,9 +94,15 @@ final class Oracles {
    */
   Oracles(
       Configuration founders,
-      Consumer<AssertionError> onViolation,
+      Consumer<AssertionError> failRun,
       Coverage coverage,
       boolean compareAfterEachCommand) {
+    Consumer<AssertionError> onViolation =
+        violation -> {
+          if (!toleratesDivergence || !(violation instanceof StateDivergence)) {
+            failRun.accept(violation);
+          }
+        };
     this.violations = new Violations(onViolation);
     this.coverage = coverage;
     this.disks = new DiskModels(founders);
@@ -215,10 +222,10 @@ final class Oracles {
         coverage.count(Coverage.Kind.SNAPSHOT, "installed");
       }
       case RaftEvent.SnapshotTaken _ -> coverage.count(Coverage.Kind.SNAPSHOT, "taken");
-      case RaftEvent.StateDiverged diverged ->
+      case RaftEvent.StateDiverged _, RaftEvent.StateQuarantined _ ->
           violations
               .listener()
-              .accept(new StateDivergence(diverged.peer() + " " + diverged.description()));
+              .accept(new StateDivergence(event.peer() + " " + event.description()));
       case RaftEvent.ApplyFailed failed -> applyFailures.put(failed.peer(), failed.description());
       case RaftEvent.ApplyResumed resumed -> applyFailures.remove(resumed.peer());
       case RaftEvent.GroupJoined joining -> joined.add(joining.peer());
@@ -432,5 +439,10 @@ final class Oracles {
         "The effect of %s does not work, because %s",
         command.getClass().getName(),
         problem);
+  }
+
+  /** Lets a run continue although states differ, to test how the peers contain the difference. */
+  void tolerateDivergence() {
+    toleratesDivergence = true;
   }
 }

@@ -8,12 +8,14 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.ChangeMembership;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
 import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -45,6 +47,21 @@ public final class SimulatedAdmin {
         .<StatusReply<PeerId>>ask(
             from, replyTo -> new TransferLeadership(to, replyTo), reply -> recordReply(from, reply))
         .ifPresent(node -> shared.record(from, "is asked to transfer leadership"));
+  }
+
+  /** Asks {@code source} to repair the group from its state. The reply is added to the list. */
+  List<StatusReply<LogPosition>> repairState(PeerId source) {
+    var replies = new ArrayList<StatusReply<LogPosition>>();
+    shared.oracles().countRequest();
+    shared.record(source, "is asked to repair the group");
+    cluster.<StatusReply<LogPosition>>ask(
+        source,
+        ClientMessage.RepairState::new,
+        reply -> {
+          replies.add(reply);
+          recordReply(source, reply);
+        });
+    return replies;
   }
 
   private void recordReply(PeerId peer, StatusReply<?> reply) {

@@ -38,6 +38,11 @@ final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
 
   private Optional<Partial> partial = Optional.empty();
 
+  private volatile Optional<Bytes> fingerprint = Optional.empty();
+  private volatile Optional<SnapshotId> keptAside = Optional.empty();
+
+  private boolean refusesNew;
+
   private record Committed(SnapshotMeta meta, byte[] content) {}
 
   /** A snapshot that is being received from the leader, with the bytes that have arrived so far. */
@@ -57,7 +62,7 @@ final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
   }
 
   private void requireSpace() {
-    if (isFull.getAsBoolean()) {
+    if (refusesNew || isFull.getAsBoolean()) {
       throw new SnapshotException("No space left on the simulated disk.");
     }
   }
@@ -167,6 +172,32 @@ final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
   List<SnapshotMeta> committed() {
     return new ArrayList<>(
         committed.descendingMap().values().stream().map(Committed::meta).toList());
+  }
+
+  @Override
+  public void keepAside(SnapshotId id) {
+    requireSpace();
+    keptAside = Optional.of(find(id).meta().id());
+  }
+
+  /** Makes new snapshots fail, although the rest of the disk works. */
+  void refuseNew(boolean refuses) {
+    refusesNew = refuses;
+  }
+
+  Optional<SnapshotId> keptAside() {
+    return keptAside;
+  }
+
+  @Override
+  public void saveFingerprint(Bytes content) {
+    requireSpace();
+    fingerprint = Optional.of(content);
+  }
+
+  @Override
+  public Optional<Bytes> fingerprint() {
+    return fingerprint;
   }
 
   @Override

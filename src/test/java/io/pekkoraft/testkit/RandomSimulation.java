@@ -19,6 +19,8 @@ enum RandomSimulation {
   RAFT(2, ChaosTest::run),
   /** A plain group with timers, and deployments of new versions. */
   TIMERS(2, TimerChaos::run),
+  /** A plain group whose states differ, and its repair. */
+  DIVERGENCE(1, DivergenceScenarios::chaos),
   LOCKS(2, LockChaos::run),
   /** A plain group with subscribers and a leader's actor. */
   NOTIFICATIONS(2, NotificationChaos::run),

@@ -34,7 +34,12 @@ final class HealthRules {
    *     cannot, a missing leader is reported as {@code QUORUM_UNREACHABLE}
    */
   static Optional<Problem> cause(Explanation peer, Predicate<RaftStatus> reachesQuorum) {
-    var first = peer.problems().stream().filter(it -> it.fails(Check.READY)).findFirst();
+    // A leader also reports problems of its followers, which do not concern the leader's node.
+    var first =
+        peer.problems().stream()
+            .filter(
+                it -> it.fails(Check.READY) && it.peer().orElse(peer.peer()).equals(peer.peer()))
+            .findFirst();
     if (first.filter(it -> it.kind() == Kind.NO_LEADER).isPresent()
         && peer.status().filter(reachesQuorum).isEmpty()) {
       var text = "knows no leader: no quorum of the group can be reached";

@@ -89,6 +89,7 @@ final class CtlCommand extends HttpCommand {
               "Repair",
               PlacementCommands.DeclareLost.class,
               PeerCommands.SkipEntry.class,
+              RepairStateCommand.class,
               ReleaseOutvotedCommand.class));
 
   /**

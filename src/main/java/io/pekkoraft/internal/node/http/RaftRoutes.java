@@ -6,7 +6,9 @@ import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.ops.adminapi.GroupApi;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupExplanation;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
@@ -137,6 +139,12 @@ public final class RaftRoutes extends AdminDirectives {
                 new UpgradeRoute(this::plainGroups).route(),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),
+                path(
+                    "repair-state",
+                    () ->
+                        withoutRequestTimeout(() ->
+                            adminPost(
+                                answer(GroupApi.StateRepairRequest.class, this::repairState)))),
                 path("skip-entry", () -> adminPost(answer(SkipRequest.class, this::skipEntry)))));
   }
 
@@ -312,6 +320,10 @@ public final class RaftRoutes extends AdminDirectives {
                     .thenAccept(at -> positions.put(peer, at)));
     return CompletionStages.all(requests.toList())
         .thenApply(all -> new SnapshotPositions(positions));
+  }
+
+  private CompletionStage<?> repairState(GroupApi.StateRepairRequest request) {
+    return groupNamed(request.group()).repairState(request.source(), InternalLimits.CHANGE_TIMEOUT);
   }
 
   private CompletionStage<?> skipEntry(SkipRequest request) {

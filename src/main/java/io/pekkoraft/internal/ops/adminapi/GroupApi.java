@@ -84,6 +84,9 @@ public interface GroupApi {
    */
   record SkipRequest(String group, LogIndex index, SortedSet<PeerId> without) {}
 
+  /** A request to replace the states of all other peers of a group with that of {@code source}. */
+  record StateRepairRequest(String group, PeerId source) {}
+
   /**
    * The members of a group, and the version of this configuration.
    *

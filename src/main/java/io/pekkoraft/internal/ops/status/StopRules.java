@@ -41,6 +41,7 @@ public final class StopRules {
             .flatMap(kind -> cluster.problems(kind).stream())
             .filter(it -> it.nodes().contains(node))
             .findFirst();
+    damage = damage.or(() -> stateDifference(cluster, node));
     var isDown = downNodes(cluster).anyMatch(node::equals);
     if (damage.isPresent() && !isDown) {
       return damage.map(Problem::description);
@@ -101,6 +102,18 @@ public final class StopRules {
    */
   private static Stream<String> downNodes(ClusterStatus cluster) {
     return cluster.problems(Kind.NODES_DOWN).stream().flatMap(problem -> problem.nodes().stream());
+  }
+
+  /** Until an operator has chosen, any replica of a group may have the only right state. */
+  private static Optional<Problem> stateDifference(ClusterStatus cluster, String node) {
+    var groupsOfNode =
+        cluster.groups().stream()
+            .filter(group -> group.allVoters().anyMatch(replica -> replica.node().equals(node)))
+            .map(Group::name)
+            .toList();
+    return cluster.problems(Kind.STATE_DIVERGED).stream()
+        .filter(problem -> problem.groups().stream().anyMatch(groupsOfNode::contains))
+        .findFirst();
   }
 
   private static boolean needs(Group group, String node) {

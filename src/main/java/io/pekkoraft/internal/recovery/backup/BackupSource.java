@@ -13,7 +13,9 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.GroupNames;
+import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
+import io.pekkoraft.internal.core.group.StateDifferences;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
 import io.pekkoraft.internal.store.replica.BatchPosition;
@@ -30,8 +32,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -168,6 +172,7 @@ public final class BackupSource implements BackupContent {
   }
 
   private void takeSnapshot(LocalSnapshots local, String group) {
+    CompletionStages.await(requireEqualStates(group));
     var barrier = patiently(() -> ConfirmedLeader.of(system, group)).lastIndex();
     var snapshot = patiently(() -> local.take(group, barrier));
     snapshots.add(snapshot);
@@ -187,10 +192,20 @@ public final class BackupSource implements BackupContent {
             snapshot.isLocal()));
   }
 
+  private CompletionStage<Done> requireEqualStates(String group) {
+    return new StateDifferences(new GroupPeers(system, group, PeerId.setOf())).requireNone();
+  }
+
   private CompletableFuture<Void> takePlacedGroups(BackupScope data, boolean isForArchive) {
     var clock = SystemClock.of(system);
     return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
-        .thenCompose(names -> copyMachines(data, names, isForArchive))
+        .thenCompose(names ->
+            // The archive continues with the leader's state, so that new writes stay protected.
+            CompletionStages.all(
+                    isForArchive
+                        ? List.<CompletionStage<Done>>of()
+                        : names.stream().map(this::requireEqualStates).toList())
+                .thenCompose(equal -> copyMachines(data, names, isForArchive)))
         .thenCompose(done ->
             data.eventGroups()
                 .map(this::takeEventStore)

@@ -2,6 +2,10 @@ package io.pekkoraft.internal.core.raft.feature;
 
 import io.pekkoraft.internal.core.raft.feature.digest.ConsistencyCheck;
 import io.pekkoraft.internal.core.raft.feature.digest.LeaderDigests;
+import io.pekkoraft.internal.core.raft.feature.digest.QuarantineGuard;
+import io.pekkoraft.internal.core.raft.feature.digest.ReplayCheck;
+import io.pekkoraft.internal.core.raft.feature.digest.StateFingerprints;
+import io.pekkoraft.internal.core.raft.feature.digest.StateRepair;
 import io.pekkoraft.internal.core.raft.feature.disk.DiskStallDetector;
 import io.pekkoraft.internal.core.raft.feature.disk.FullDiskReports;
 import io.pekkoraft.internal.core.raft.feature.disk.FullDisks;
@@ -46,6 +50,10 @@ public final class PeerFeatures {
   private final PeerState state;
   private final DataLoss dataLoss;
   private final DiskStallDetector diskStall;
+  private final StateFingerprints fingerprints;
+  private final QuarantineGuard quarantine;
+  private final StateRepair stateRepair;
+  private final ReplayCheck replayCheck;
   private final ConsistencyCheck consistencyCheck;
   private final StateRoundTrips roundTrips;
   private final NotificationPolls polls;
@@ -66,16 +74,18 @@ public final class PeerFeatures {
     this.state = peer.state();
     this.dataLoss = new DataLoss(recovered, state, context.peerEventLog());
     this.diskStall = new DiskStallDetector(context, state, peer.persistence());
-    this.consistencyCheck =
-        new ConsistencyCheck(
-            context, state, peer.outbox(), peer.applier(), peer.snapshots().workers());
+    this.fingerprints = new StateFingerprints(peer);
+    this.quarantine = new QuarantineGuard(peer);
+    this.stateRepair = new StateRepair(peer);
+    this.replayCheck = new ReplayCheck(peer, fingerprints);
+    this.consistencyCheck = new ConsistencyCheck(peer, fingerprints);
     this.roundTrips =
         new StateRoundTrips(context, peer.applier(), peer.snapshots(), peer.stateFault());
     this.versionMismatch = new VersionMismatch(state, peer.applier());
     this.heldFormat = new HeldFormat(context.upgrade(), peer.applier());
     this.polls =
         new NotificationPolls(
-            context, state, peer.applier(), dataLoss, versionMismatch::whyNotServing);
+            context, state, peer.applier(), dataLoss, peer.trust(), versionMismatch::whyNotServing);
     this.failedTimers = new FailedTimers(context, peer.applier());
     this.actorFailures = new LeaderActorFailures(context, state, peer.outbox());
     peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
@@ -119,7 +129,7 @@ public final class PeerFeatures {
     var applier = peer.applier();
     var replicator = leader.replicator();
     var transfer = leader.transfer();
-    var digests = new LeaderDigests(context, state, consistencyCheck, replicator, transfer);
+    var digests = new LeaderDigests(peer, consistencyCheck, leader);
     var fullDisks = new FullDisks(context, state, replicator, leader.successors(), transfer);
     var all =
         withCommonFeatures(
@@ -127,11 +137,12 @@ public final class PeerFeatures {
             new LeaderVersion(state, applier, peer.leaderContact(), replicator, transfer),
             new LeaderRepairs(
                 state, peer.outbox(), peer.snapshots(), replicator, leader.successors(), transfer),
-            new LeaderReadiness(context, state, applier, replicator.firstOwnIndex()),
+            new LeaderReadiness(context, state, applier, peer.trust(), replicator.firstOwnIndex()),
             new FailingActorTransfer(actorFailures, leader),
             new LeaderTimers(context, state, applier, replicator, leader.commands(), transfer),
             new StalledLeaderTransfer(diskStall, leader.successors(), transfer),
             fullDisks,
+            stateRepair.ofLeader(leader, digests),
             digests);
     return new LeaderFeatures(all, digests, fullDisks);
   }
@@ -145,6 +156,10 @@ public final class PeerFeatures {
         Stream.of(
             dataLoss,
             diskStall,
+            fingerprints,
+            stateRepair,
+            quarantine,
+            replayCheck,
             consistencyCheck,
             roundTrips,
             polls,
@@ -189,6 +204,10 @@ public final class PeerFeatures {
 
   public LeaderActorFailures leaderActorFailures() {
     return actorFailures;
+  }
+
+  public QuarantineGuard quarantine() {
+    return quarantine;
   }
 
   public DataLoss dataLoss() {

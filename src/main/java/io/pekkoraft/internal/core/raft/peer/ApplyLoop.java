@@ -26,6 +26,7 @@ public final class ApplyLoop {
   private final Applier<?> applier;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
+  private final StateTrust trust;
 
   private final CatchUpTarget catchUpTarget;
   private boolean continueRequested;
@@ -35,12 +36,14 @@ public final class ApplyLoop {
       PeerState state,
       Applier<?> applier,
       ApplyRetry applyRetry,
-      PeerSnapshots snapshots) {
+      PeerSnapshots snapshots,
+      StateTrust trust) {
     this.context = context;
     this.state = state;
     this.applier = applier;
     this.applyRetry = applyRetry;
     this.snapshots = snapshots;
+    this.trust = trust;
 
     this.catchUpTarget = new CatchUpTarget(context.settings().limits().lagThreshold());
   }
@@ -125,7 +128,7 @@ public final class ApplyLoop {
    * @return true if an entry could not be applied
    */
   public boolean applyCommitted(Applier.Listener listener) {
-    if (applyRetry.isWaiting() || context.isDiskStateLagging()) {
+    if (applyRetry.isWaiting() || context.isDiskStateLagging() || !trust.mayApply()) {
       return false;
     }
     Invariant.check(
@@ -142,7 +145,8 @@ public final class ApplyLoop {
                 appliedCount ->
                     appliedCount < context.settings().limits().maxApplyBatch()
                         && context.nanoTime() - startNanos < limitNanos
-                        && !context.isDiskStateLagging(),
+                        && !context.isDiskStateLagging()
+                        && trust.mayApply(),
                 (index, entry, outcome) -> {
                   snapshots.applied(entry);
 

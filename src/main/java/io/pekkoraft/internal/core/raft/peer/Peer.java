@@ -38,6 +38,7 @@ public final class Peer {
   private final ElectionTimer electionTimer;
 
   private final Applier<?> applier;
+  private final StateTrust trust;
 
   private final ReadReplies readReplies;
   private final ApplyRetry applyRetry;
@@ -106,14 +107,15 @@ public final class Peer {
 
     this.applier = new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace);
 
-    this.readReplies = new ReadReplies(context, state, applier);
+    this.trust = new StateTrust(state, applier);
+    this.readReplies = new ReadReplies(context, state, applier, trust);
     this.applyRetry = new ApplyRetry(context, state, applier);
     this.snapshots =
         new PeerSnapshots(
-            context, state, persistence, applier, applyRetry, workers, recovered.snapshot());
+            context, state, persistence, applier, applyRetry, trust, workers, recovered.snapshot());
 
     this.stateFault = new StateFault(snapshots);
-    this.applyLoop = new ApplyLoop(context, state, applier, applyRetry, snapshots);
+    this.applyLoop = new ApplyLoop(context, state, applier, applyRetry, snapshots, trust);
     restored.ifPresent(loaded -> {
       var snapshot = recovered.snapshot().orElseThrow();
       applier.restore(loaded.at(snapshot.position()));
@@ -153,6 +155,10 @@ public final class Peer {
 
   public Applier<?> applier() {
     return applier;
+  }
+
+  public StateTrust trust() {
+    return trust;
   }
 
   public ReadReplies readReplies() {

@@ -58,6 +58,7 @@ public final class PeerSnapshots {
   private final PeerEventWriter persistence;
   private final Applier<?> applier;
   private final ApplyRetry applyRetry;
+  private final StateTrust trust;
   private final SnapshotWorkers workers;
   private Optional<SnapshotMeta> inEffect;
 
@@ -81,6 +82,11 @@ public final class PeerSnapshots {
   private long bytesBeforeSnapshot;
 
   private boolean taking;
+
+  /** The index that a snapshot has to include as soon as possible; see {@link #takeSoon}. */
+  private LogIndex wantedThrough = LogIndex.ZERO;
+
+  private long installedCount;
 
   /**
    * After a failed snapshot, the next attempt waits until this index is applied or the retry delay
@@ -117,6 +123,7 @@ public final class PeerSnapshots {
       PeerEventWriter persistence,
       Applier<?> applier,
       ApplyRetry applyRetry,
+      StateTrust trust,
       SnapshotWorkers workers,
       Optional<SnapshotMeta> recovered) {
     this.context = context;
@@ -124,6 +131,7 @@ public final class PeerSnapshots {
     this.persistence = persistence;
     this.applier = applier;
     this.applyRetry = applyRetry;
+    this.trust = trust;
     this.workers = workers;
     this.inEffect = recovered;
   }
@@ -170,6 +178,7 @@ public final class PeerSnapshots {
     var mayTry =
         !taking
             && !state.isSnapshotLost()
+            && trust.mayStore()
             && (applied.isAtLeast(retryAtIndex) || hasRetryDelayPassed())
             && !state.log().isWithinSkip(applied);
     var sinceSnapshot =
@@ -180,13 +189,22 @@ public final class PeerSnapshots {
         SnapshotPolicy.waitsForTimers(
                 sinceSnapshot, applier.runtime().timers().bytes(), this::intervalFactor)
             && !mustFreeMemory;
-    if (mayTry && needsFormerRules()) {
+    if (mayTry && isUrgent()) {
       take();
     } else if (mayTry
         && !waits
         && policy.isDue(sinceSnapshot, sizes(), this::intervalFactor, mustFreeMemory)) {
       take();
     }
+  }
+
+  /** Makes the peer take a snapshot that includes the applied entry at {@code index}. */
+  public void takeSoon(LogIndex index) {
+    wantedThrough = index;
+  }
+
+  private boolean isUrgent() {
+    return needsFormerRules() || wantedThrough.isAfter(lastIncludedIndex());
   }
 
   private SnapshotPolicy.Sizes sizes() {
@@ -273,6 +291,7 @@ public final class PeerSnapshots {
     var mayTake =
         applier.lastApplied().isAtLeast(index)
             && !taking
+            && trust.mayStore()
             && hasRetryDelayPassed()
             && !state.log().isWithinSkip(applier.lastApplied());
     if (mayTake) {
@@ -299,6 +318,16 @@ public final class PeerSnapshots {
     return inEffect.isPresent() && lastIncludedIndex().isAtLeast(index);
   }
 
+  /** Like {@link #includes}, but also requires that the journal durably names that snapshot. */
+  public boolean includesDurably(LogIndex index) {
+    return includes(index) && supersedingEvent == 0;
+  }
+
+  /** The number of snapshots from leaders that the peer has installed since it started. */
+  public long installedCount() {
+    return installedCount;
+  }
+
   public void request(TakeSnapshot request) {
     var replyTo = request.replyTo();
     if (state.isSnapshotLost()) {
@@ -307,6 +336,12 @@ public final class PeerSnapshots {
       refuse(replyTo, Reason.IN_PROGRESS, "is already taking a snapshot. Try again shortly.");
     } else if (includes(applier.lastApplied())) {
       replyTo.tell(StatusReply.success(inEffect.get().position()));
+    } else if (!trust.mayStore()) {
+      refuse(
+          replyTo,
+          Reason.NOT_READY,
+          "has not verified the state that it replayed after its restart. `pekko-raft ctl explain`"
+              + " shows a problem, if any.");
     } else if (state.log().isWithinSkip(applier.lastApplied())) {
       refuse(
           replyTo,
@@ -355,7 +390,7 @@ public final class PeerSnapshots {
     }
     requester = Optional.empty();
     context.memory().finishedFreeing();
-    if (outcome instanceof Taken && needsFormerRules()) {
+    if (outcome instanceof Taken && isUrgent()) {
       takeIfDue(); // The version or rules changed while the snapshot was being written.
     }
   }
@@ -493,6 +528,11 @@ public final class PeerSnapshots {
    *     state
    */
   public void install(SnapshotMeta meta, State loaded) {
+    if (trust.quarantine().isPresent()) {
+      inEffect.ifPresent(own -> workers.writer().tell(new SnapshotWriter.KeepAside(own.id())));
+    }
+    trust.endReplay();
+    installedCount++;
     applier.restore(loaded.at(meta.position()));
     state.install(meta);
     state.continueClock(loaded.runtime().stamp());

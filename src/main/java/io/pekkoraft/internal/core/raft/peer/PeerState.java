@@ -378,6 +378,11 @@ public final class PeerState {
     cannotReplay = true;
   }
 
+  /** Undoes {@link #requireSnapshot}, because an operator has chosen this peer's own state. */
+  public void cancelSnapshotRequest() {
+    cannotReplay = false;
+  }
+
   /**
    * Returns true if the peer has lost its snapshot, or {@link #requireSnapshot} has recorded that
    * it cannot apply its log. The peer then asks the leader for a snapshot. A peer never installs a

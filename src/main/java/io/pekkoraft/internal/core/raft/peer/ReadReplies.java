@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.raft.rules.read.ReadFreshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
@@ -26,13 +27,15 @@ public final class ReadReplies {
   private final PeerContext context;
   private final PeerState state;
   private final Applier<?> applier;
+  private final StateTrust trust;
   private final ReadFreshness freshness = new ReadFreshness();
   private final Map<Class<?>, Supplier<Object>> ownQueries = new LinkedHashMap<>();
 
-  ReadReplies(PeerContext context, PeerState state, Applier<?> applier) {
+  ReadReplies(PeerContext context, PeerState state, Applier<?> applier, StateTrust trust) {
     this.context = context;
     this.state = state;
     this.applier = applier;
+    this.trust = trust;
   }
 
   /**
@@ -72,6 +75,9 @@ public final class ReadReplies {
     @SuppressWarnings("unchecked")
     var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
     try {
+      if (!trust.mayAnswer()) {
+        throw new RaftException.NotLeader(trust.refusal(), Optional.empty());
+      }
       requireExistingIndex(read.consistency());
       var own = ownQueries.get(read.query().getClass());
       var result = own == null ? applier.answer(read.query()) : own.get();

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.DataBehind;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Digested;
@@ -131,6 +132,15 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    */
   public record Retain(Collection<SnapshotId> ids) implements Command {}
 
+  /** Saves the fingerprint that a replay of the log has to reproduce. */
+  public record SaveFingerprint(Bytes content) implements Command {}
+
+  /** Reads the fingerprint that was saved last. */
+  public record LoadFingerprint() implements Command {}
+
+  /** Keeps a copy of the snapshot of a quarantined state that is about to be deleted. */
+  public record KeepAside(SnapshotId id) implements Command {}
+
   private SnapshotWriter(
       ActorContext<Command> context,
       String peerName,
@@ -190,6 +200,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
         .onMessage(Finish.class, this::onFinish)
         .onMessage(Retain.class, this::onRetain)
         .onMessage(Load.class, this::onLoad)
+        .onMessage(SaveFingerprint.class, this::onSaveFingerprint)
+        .onMessage(LoadFingerprint.class, load -> onLoadFingerprint())
+        .onMessage(KeepAside.class, this::onKeepAside)
         .onSignal(PostStop.class, stop -> onStop())
         .build();
   }
@@ -350,6 +363,42 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       release(request.state());
     }
     peer.tell(new Digested(request.index(), digest));
+    return this;
+  }
+
+  private Behavior<Command> onSaveFingerprint(SaveFingerprint save) {
+    try {
+      storage().saveFingerprint(save.content());
+    } catch (SnapshotException e) {
+      // The previous fingerprint stays valid, and failing snapshots report a faulty disk.
+      getContext()
+          .getLog()
+          .debug("{} can't save the fingerprint of its state: {}", peerName, e.getMessage());
+    }
+    return this;
+  }
+
+  private Behavior<Command> onLoadFingerprint() {
+    var content = Optional.<Bytes>empty();
+    try {
+      content = storage().fingerprint();
+    } catch (SnapshotException e) {
+      getContext()
+          .getLog()
+          .warn("{} replays its log without verifying the result: {}", peerName, e.getMessage());
+    }
+    peer.tell(new SnapshotProgress.FingerprintLoaded(content));
+    return this;
+  }
+
+  private Behavior<Command> onKeepAside(KeepAside keep) {
+    try {
+      storage().keepAside(keep.id());
+    } catch (SnapshotException e) {
+      getContext()
+          .getLog()
+          .warn("{} can't keep a copy of its replaced state: {}", peerName, e.getMessage());
+    }
     return this;
   }
 

@@ -6,6 +6,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
@@ -255,9 +256,26 @@ public sealed interface PeerMessage extends RaftMessage {
   record ReleaseLog(PeerId from, Term term, LogIndex through) implements FromMember {}
 
   /**
-   * Tells the leader the digest of the sender's state after the entry at {@code index}, so that the
-   * leader can detect state divergence.
+   * Tells the leader the fingerprint of the sender's state after the entry at {@code index}, so
+   * that the leader can detect state divergence. Needs format version 10.
    */
+  record StateReport(
+      PeerId from, Term term, Incarnation incarnation, LogIndex index, StateFingerprint fingerprint)
+      implements Reply {}
+
+  /**
+   * Tells the leader that the sender's state is outside an agreeing majority. The follower repeats
+   * the message until it is repaired.
+   */
+  record Outvoted(PeerId from, Term term, LogIndex equalAt, LogIndex differentAt)
+      implements FromMember {}
+
+  /**
+   * Asks the leader to transfer leadership to the sender, from which the group is to be repaired.
+   */
+  record LeadershipRequest(PeerId from, Term term) implements FromMember {}
+
+  /** What a follower of release 0.4.0 sends instead of a {@link StateReport}. It is ignored. */
   record StateDigestReply(PeerId from, Term term, LogIndex index, long digest)
       implements FromMember {}
 

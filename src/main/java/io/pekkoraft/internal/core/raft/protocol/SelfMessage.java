@@ -19,6 +19,8 @@ public sealed interface SelfMessage extends RaftMessage
     permits SelfMessage.CheckElectionTimer,
         SelfMessage.HeartbeatTick,
         SelfMessage.CheckTimers,
+        SelfMessage.SaveFingerprint,
+        SelfMessage.CheckStateRepair,
         SelfMessage.Flush,
         SelfMessage.CheckDisk,
         SelfMessage.ContinueApplying,
@@ -86,6 +88,12 @@ public sealed interface SelfMessage extends RaftMessage
    * that the state machine has scheduled for later.
    */
   record CheckTimers() implements SelfMessage {}
+
+  /** Makes the peer save the fingerprint that a replay of its log has to reproduce. */
+  record SaveFingerprint() implements SelfMessage {}
+
+  /** The timeout of a repair from this peer's state. */
+  record CheckStateRepair() implements SelfMessage {}
 
   /**
    * Tells the peer to write the pending changes to its term, vote and log to its journal. The peer

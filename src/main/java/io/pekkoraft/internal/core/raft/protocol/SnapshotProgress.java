@@ -10,7 +10,6 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotSender.ChunkRange;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * The result of an operation on the peer's state or its snapshots (§7). The peer's child actors
@@ -83,11 +82,10 @@ public sealed interface SnapshotProgress extends SelfMessage {
    * @param fingerprint empty if no digest could be computed
    */
   record Digested(LogIndex index, Optional<StateFingerprint> fingerprint)
-      implements SnapshotProgress {
-    public OptionalLong digest() {
-      return fingerprint.stream().mapToLong(StateFingerprint::digest).findAny();
-    }
-  }
+      implements SnapshotProgress {}
+
+  /** The fingerprint that the peer saved last, or empty if there is no readable one. */
+  record FingerprintLoaded(Optional<Bytes> content) implements SnapshotProgress {}
 
   /**
    * The peer's state was serialized in memory and read back successfully, so a snapshot of it is

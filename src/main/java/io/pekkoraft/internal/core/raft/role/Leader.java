@@ -177,6 +177,9 @@ final class Leader extends Role {
   @Override
   void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
     super.onApplied(index, entry, outcome);
+    if (peer.trust().quarantine().isPresent()) {
+      commands.abandon(); // Their results would come from a wrong state.
+    }
     commands.replyToClient(index, outcome);
   }
 

@@ -136,6 +136,7 @@ record PeerInspector(
 
   private List<Problem> failures() {
     var failures = new ArrayList<Problem>();
+    features.quarantine().problem().ifPresent(failures::add);
     peer.applyRetry().problem().ifPresent(failures::add);
     peer.stateFault().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.snapshotfile;
 
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectoryLock;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -14,8 +15,11 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -144,6 +148,47 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     } catch (IOException e) {
       throw SnapshotErrors.unusableDirectory(directory, e);
     }
+  }
+
+  @Override
+  public void keepAside(SnapshotId id) {
+    var copy = directory.resolve(SnapshotFileNames.keptAside(id));
+    try {
+      Files.copy(
+          directory.resolve(SnapshotFileNames.committed(id)),
+          copy,
+          StandardCopyOption.REPLACE_EXISTING,
+          StandardCopyOption.COPY_ATTRIBUTES);
+      try (var handle = files.reopen(copy)) {
+        handle.sync();
+      }
+      files.syncDirectory(directory);
+      deleteAll(other -> SnapshotFileNames.isKeptAside(other) && !other.equals(copy));
+    } catch (IOException e) {
+      throw SnapshotErrors.unwritable(copy, e);
+    }
+  }
+
+  @Override
+  public void saveFingerprint(Bytes content) {
+    try {
+      fingerprintFile().write(HexFormat.of().formatHex(content.toArray()));
+    } catch (IOException e) {
+      throw SnapshotErrors.unwritable(fingerprintFile().path(), e);
+    }
+  }
+
+  @Override
+  public Optional<Bytes> fingerprint() {
+    try {
+      return fingerprintFile().read().map(HexFormat.of()::parseHex).map(Bytes::wrap);
+    } catch (IOException e) {
+      throw SnapshotErrors.unusableDirectory(directory, e);
+    }
+  }
+
+  private ChecksummedFile fingerprintFile() {
+    return new ChecksummedFile(directory.resolve(SnapshotFileNames.FINGERPRINT));
   }
 
   private static SnapshotId id(Path file) {

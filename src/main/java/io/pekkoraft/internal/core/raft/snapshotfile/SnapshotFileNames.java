@@ -18,9 +18,15 @@ import java.util.regex.Pattern;
  *   <li>{@code INDEX-TERM-CHECKSUM.snapshot} is a committed file.
  *   <li>{@code INDEX-TERM-CHECKSUM.receiving} is an uncommitted file for a snapshot from a leader.
  *   <li>{@code INDEX-TERM.part} is an uncommitted file for a snapshot of the peer's own state.
+ *   <li>{@code INDEX-TERM-CHECKSUM.diverged} is a copy of the last snapshot of a quarantined state
+ *       that a leader's snapshot has replaced.
  * </ul>
  */
 final class SnapshotFileNames {
+  /** The file with the fingerprint that a replay of the log has to reproduce. */
+  static final String FINGERPRINT = "fingerprint";
+
+  private static final String KEPT_ASIDE_SUFFIX = ".diverged";
   private static final String COMMITTED_SUFFIX = ".snapshot";
   private static final String RECEIVING_SUFFIX = ".receiving";
   private static final String WRITING_SUFFIX = ".part";
@@ -35,6 +41,14 @@ final class SnapshotFileNames {
 
   static String receiving(SnapshotId id) {
     return idPrefix(id) + RECEIVING_SUFFIX;
+  }
+
+  static String keptAside(SnapshotId id) {
+    return idPrefix(id) + KEPT_ASIDE_SUFFIX;
+  }
+
+  static boolean isKeptAside(Path file) {
+    return name(file).endsWith(KEPT_ASIDE_SUFFIX);
   }
 
   static String writing(LogPosition position) {

@@ -82,6 +82,7 @@ public final class ClientMessageFormat {
           Map.entry("change-membership", ClientMessage.ChangeMembership.class),
           Map.entry("skip-entry", ClientMessage.SkipEntry.class),
           Map.entry("upgrade", ClientMessage.Upgrade.class),
+          Map.entry("repair-state", ClientMessage.RepairState.class),
           Map.entry("get-members", ClientMessage.GetMembers.class),
           Map.entry("explain", ClientMessage.Explain.class),
           Map.entry("get-status", ClientMessage.GetStatus.class));

@@ -12,6 +12,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
@@ -30,6 +31,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -126,6 +128,10 @@ class RaftSerializerTest {
         new PeerMessage.RepairReply(P1, TERM, 300, LogIndex.of(7)),
         new PeerMessage.SnapshotRequest(P1, TERM, LogIndex.of(7), INCARNATION),
         new PeerMessage.ReleaseLog(P1, TERM, LogIndex.of(70_002)),
+        new PeerMessage.StateReport(
+            P1, TERM, INCARNATION, LogIndex.of(70_002), new StateFingerprint(-7, Map.of(-3L, 4L))),
+        new PeerMessage.Outvoted(P1, TERM, LogIndex.of(7), LogIndex.of(70_002)),
+        new PeerMessage.LeadershipRequest(P1, TERM),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),

@@ -103,6 +103,7 @@ class ClientMessageFormatTest {
             ignoreRef()),
         new ClientMessage.SkipEntry(LogIndex.of(7), ignoreRef()),
         new ClientMessage.Upgrade(true, ignoreRef()),
+        new ClientMessage.RepairState(ignoreRef()),
         new ClientMessage.GetMembers(ignoreRef()),
         new ClientMessage.Explain(ignoreRef()),
         new ClientMessage.GetStatus(ignoreRef()));

@@ -1,54 +1,97 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
 
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.raft.leader.HeartbeatSender;
+import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
+import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateDigestReply;
-import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
+import io.pekkoraft.internal.core.raft.peer.StateTrust;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Outvoted;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateReport;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts.Difference;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The leader's part in detecting peers whose state machine states have diverged. The leader appends
- * a no-op entry from time to time, and each peer normally computes a digest (a hash) of its state
- * after applying that entry; see {@link ConsistencyCheck}. The leader compares the digests, and
- * publishes {@link RaftEvent.StateDiverged} if a follower's state differs from the leader's state.
+ * a no-op entry from time to time, and each peer normally reports the fingerprint of its state
+ * after applying that entry; see {@link ConsistencyCheck}. If the states differ, the leader
+ * publishes {@link RaftEvent.StateDiverged}, and appends a {@link Divergence}, which quarantines
+ * the peers outside an agreeing majority.
+ *
+ * <p>A difference between state machines that keep their data on disk is only reported. A snapshot
+ * does not contain their data, so it could not repair them. The event store's scrub does that.
  */
 public final class LeaderDigests implements PeerFeature {
+  /** How long a follower counts as outvoted after it has last said so. */
+  private static final Duration OUTVOTED_FOR = Duration.ofSeconds(2);
+
   private final PeerContext context;
   private final PeerState state;
+  private final StateTrust trust;
   private final ConsistencyCheck check;
   private final Replicator replicator;
   private final LeadershipTransfer transfer;
+  private final HeartbeatSender heartbeats;
   private final StateDigestComparison comparison;
+  private final SortedMap<PeerId, OutvotedFollower> outvoted = new TreeMap<>();
 
-  public LeaderDigests(
-      PeerContext context,
-      PeerState state,
-      ConsistencyCheck check,
-      Replicator replicator,
-      LeadershipTransfer transfer) {
-    this.context = context;
-    this.state = state;
+  private record OutvotedFollower(Difference difference, long heardAtNanos) {}
+
+  public LeaderDigests(Peer peer, ConsistencyCheck check, LeaderParts leader) {
+    this.context = peer.context();
+    this.state = peer.state();
+    this.trust = peer.trust();
     this.check = check;
-    this.replicator = replicator;
-    this.transfer = transfer;
+    this.replicator = leader.replicator();
+    this.transfer = leader.transfer();
+    this.heartbeats = leader.heartbeats();
     this.comparison = new StateDigestComparison(state.id());
+    // An earlier index may precede a repair, or a divergence that a former leader has decided.
+    comparison.restartAt(replicator.firstOwnIndex());
   }
 
   @Override
   public void addHandlers(Handlers handlers) {
-    handlers.add(StateDigestReply.class, this::compare);
-    handlers.add(
-        SnapshotProgress.Digested.class, own -> check.completed(own).ifPresent(this::compare));
+    handlers.add(StateReport.class, this::compare);
+    handlers.add(Outvoted.class, it -> recordOutvoted(it.from(), it.equalAt(), it.differentAt()));
+  }
+
+  @Override
+  public void onRoleChanged(Optional<PeerId> leader) {
+    check.reportTo(this::compare);
+  }
+
+  @Override
+  public void onPeerMessage(PeerMessage message) {
+    if (message instanceof PeerMessage.SnapshotRequest) {
+      outvoted.remove(message.from()); // An unfit follower would not receive the snapshot.
+    }
+  }
+
+  @Override
+  public void onRoleEnd() {
+    check.reportTo(report -> {});
   }
 
   @Override
   public void onHeartbeat() {
+    outvoted
+        .values()
+        .removeIf(it -> context.nanoTime() - it.heardAtNanos() > OUTVOTED_FOR.toNanos());
+    quarantineOutvoted();
     if (check.isDue() && !transfer.isUnderWay()) {
       check.noOpAppended();
       replicator.append(LogEntry.noOp(state.term()));
@@ -56,8 +99,8 @@ public final class LeaderDigests implements PeerFeature {
     }
   }
 
-  private void compare(StateDigestReply reply) {
-    for (var difference : comparison.add(reply.from(), reply.index(), reply.digest())) {
+  private void compare(StateReport report) {
+    for (var difference : comparison.add(report)) {
       context.publish(
           new RaftEvent.StateDiverged(
               state.group(),
@@ -66,14 +109,68 @@ public final class LeaderDigests implements PeerFeature {
               difference.equalAt(),
               difference.differentAt()));
     }
+    quarantineOutvoted();
   }
 
-  /**
-   * Returns one {@code Difference} for each current follower whose state differed from the leader's
-   * state when the two were last compared.
-   */
+  private void quarantineOutvoted() {
+    if (context.diskState().isEmpty() && !transfer.isUnderWay()) {
+      comparison
+          .decide(state.configuration(), this::mayStillReport, context.nanoTime())
+          .ifPresent(this::append);
+    }
+  }
+
+  private boolean mayStillReport(PeerId voter) {
+    return voter.equals(state.id())
+        || replicator.followers().recentlyHeard().contains(voter) && !outvoted.containsKey(voter);
+  }
+
+  private void append(Divergence divergence) {
+    var index = replicator.append(divergence.toEntry(state.term()));
+    replicator.sendNewEntriesToAll();
+    comparison.decided(divergence, index);
+    divergence
+        .outvoted()
+        .forEach(it -> recordOutvoted(it.peer(), divergence.equalAt(), divergence.differentAt()));
+    divergence
+        .quarantineOf(StateHolder.of(state))
+        .ifPresent(it -> trust.announce(state.log().at(index), it));
+  }
+
+  private void recordOutvoted(PeerId peer, LogIndex equalAt, LogIndex differentAt) {
+    outvoted.put(
+        peer, new OutvotedFollower(new Difference(peer, equalAt, differentAt), context.nanoTime()));
+  }
+
+  /** Forgets all differences, because the entry at {@code index} replaces the followers' states. */
+  void repairAppended(LogIndex index) {
+    comparison.restartAt(index);
+    outvoted.clear();
+  }
+
+  @Override
+  public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
+    if (entry.kind() == LogEntry.Kind.DIVERGENCE) {
+      // The followers need the commit index before an outvoted leader steps down.
+      heartbeats.sendImmediately();
+    }
+  }
+
+  @Override
+  public Optional<String> whyUnfit(PeerId follower) {
+    return outvoted.containsKey(follower)
+        ? Optional.of(
+            "Its state differs from that of other peers. Run `pekko-raft ctl repair-state` first.")
+        : Optional.empty();
+  }
+
+  /** Returns one {@code Difference} for each current follower whose state is known to differ. */
   public List<Difference> differences() {
-    return comparison.differences().stream()
+    var known =
+        context.diskState().isPresent()
+            ? comparison.differences().stream()
+            : outvoted.values().stream().map(OutvotedFollower::difference);
+    return known
         .filter(difference -> replicator.followers().contains(difference.follower()))
         .toList();
   }

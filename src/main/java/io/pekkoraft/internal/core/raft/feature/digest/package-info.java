@@ -1,6 +1,7 @@
 /**
- * Detects state divergence, which is caused, for example, by a state machine that is not
- * deterministic. All peers compute a digest (a hash) of their state after applying the same log
- * entry, and the leader compares the digests.
+ * Detects, contains and repairs states that differ, for example because a state machine is not
+ * deterministic. {@code LeaderDigests} compares the peers with each other, and {@code ReplayCheck}
+ * compares a peer with itself before a restart. {@code QuarantineGuard} keeps a wrong state from
+ * being served, and {@code StateRepair} replaces all states with the one that an operator chooses.
  */
 package io.pekkoraft.internal.core.raft.feature.digest;

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.LeadershipPeriod;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
@@ -32,6 +33,7 @@ public final class LeaderReadiness implements PeerFeature {
   private final PeerContext context;
   private final PeerState state;
   private final Applier<?> applier;
+  private final StateTrust trust;
   private final LogIndex firstOwnIndex;
   private boolean isReady;
 
@@ -42,10 +44,15 @@ public final class LeaderReadiness implements PeerFeature {
   private Optional<ActorRef<Void>> sentinel = Optional.empty();
 
   public LeaderReadiness(
-      PeerContext context, PeerState state, Applier<?> applier, LogIndex firstOwnIndex) {
+      PeerContext context,
+      PeerState state,
+      Applier<?> applier,
+      StateTrust trust,
+      LogIndex firstOwnIndex) {
     this.context = context;
     this.state = state;
     this.applier = applier;
+    this.trust = trust;
     this.firstOwnIndex = firstOwnIndex;
   }
 
@@ -56,7 +63,7 @@ public final class LeaderReadiness implements PeerFeature {
 
   @Override
   public void onStateChanged() {
-    if (applier.failedEntry().isPresent()) {
+    if (applier.failedEntry().isPresent() || trust.quarantine().isPresent()) {
       end();
     } else if (!isReady && applier.lastApplied().isAtLeast(firstOwnIndex)) {
       isReady = true;

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
@@ -52,6 +53,7 @@ public final class NotificationPolls implements PeerFeature {
   private final PeerState state;
   private final Applier<?> applier;
   private final DataLoss dataLoss;
+  private final StateTrust trust;
   private final Supplier<Optional<String>> whyNotServing;
   private final NotificationBuffer buffer;
   private final List<PollNotifications> waiting = new ArrayList<>();
@@ -89,9 +91,11 @@ public final class NotificationPolls implements PeerFeature {
       PeerState state,
       Applier<?> applier,
       DataLoss dataLoss,
+      StateTrust trust,
       Supplier<Optional<String>> whyNotServing) {
     this.whyNotServing = whyNotServing;
     this.dataLoss = dataLoss;
+    this.trust = trust;
     this.context = context;
     this.state = state;
     this.applier = applier;
@@ -121,7 +125,7 @@ public final class NotificationPolls implements PeerFeature {
   private void onPoll(PollNotifications poll) {
     if (isOfOtherLog(poll)) {
       refuse(poll, otherGroup());
-    } else if (buffer.lastPublished().isAfter(poll.after())) {
+    } else if (trust.mayAnswer() && buffer.lastPublished().isAfter(poll.after())) {
       answer(poll);
     } else if (!canApply()) {
       redirect(poll);
@@ -159,7 +163,10 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   private boolean canApply() {
-    return applier.failedEntry().isEmpty() && !dataLoss.exists() && !state.hasIncarnationMismatch();
+    return applier.failedEntry().isEmpty()
+        && !dataLoss.exists()
+        && !state.hasIncarnationMismatch()
+        && trust.mayAnswer();
   }
 
   /** Answers the waiting polls if new values have been published. */
@@ -244,7 +251,11 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   private void redirect(PollNotifications poll) {
-    var error = whyNotServing.get().map(reason -> new NotLeader(reason, otherLeader()));
+    var error =
+        whyNotServing
+            .get()
+            .or(() -> trust.quarantine().map(it -> trust.refusal()))
+            .map(reason -> new NotLeader(reason, otherLeader()));
     refuse(poll, error.orElseGet(() -> new NotLeader(otherLeader())));
   }
 

@@ -192,8 +192,8 @@ public final class PeerDiagnosis {
     for (var other : leader.stateDifferences()) {
       var event =
           new RaftEvent.StateDiverged(
-              status.group(), status.id(), other.follower(), other.equalAt(), other.differentAt());
-      add(Kind.STATE_DIVERGED, event.description());
+              status.group(), other.follower(), status.id(), other.equalAt(), other.differentAt());
+      addOfFollower(other.follower(), Kind.STATE_DIVERGED, event.description());
     }
     leader
         .successor()

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.rules.snapshot;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import java.util.Collection;
+import java.util.Optional;
 
 /**
  * Stores the snapshots of one peer (§7). A snapshot is either written from the peer's own state or
@@ -43,6 +44,18 @@ public interface SnapshotStorage extends AutoCloseable {
    * A deleted snapshot that is open for reading remains readable until it is closed.
    */
   void retain(Collection<SnapshotId> ids);
+
+  /**
+   * Keeps a committed snapshot under another name, which {@link #retain} never deletes. The copy
+   * replaces the one from an earlier call.
+   */
+  void keepAside(SnapshotId id);
+
+  /** Replaces the fingerprint that a replay of the peer's log has to reproduce. */
+  void saveFingerprint(Bytes content);
+
+  /** Returns what {@link #saveFingerprint} has stored last. */
+  Optional<Bytes> fingerprint();
 
   /** Releases the snapshot directory, so that another storage instance can use it. */
   @Override
