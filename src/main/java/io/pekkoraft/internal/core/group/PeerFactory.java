@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.pekko.JournalTimeouts;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
@@ -108,6 +109,7 @@ public final class PeerFactory {
       Configuration founders,
       StateMachine<?> machine,
       PeerSettings settings) {
+    DurableStorage.require(system);
     if (founders.peers().size() == 1) {
       PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
     }
@@ -165,7 +167,8 @@ public final class PeerFactory {
         environment,
         simulated
             .map(SimulatedRuntime::journalLoss)
-            .orElseGet(() -> PeerStorage.journalLoss(system, settings)));
+            .orElseGet(() -> PeerStorage.journalLoss(system, settings)),
+        PeerDataCheck.of(system, group, id, settings));
   }
 
   /**
@@ -206,7 +209,15 @@ public final class PeerFactory {
       LongSupplier journalLoss) {
     return Behaviors.setup(context ->
         createPeer(
-            context.getSystem(), group, id, founders, machine, settings, environment, journalLoss));
+            context.getSystem(),
+            group,
+            id,
+            founders,
+            machine,
+            settings,
+            environment,
+            journalLoss,
+            PeerPersistence.Guard.NONE));
   }
 
   private static Behavior<RaftMessage> createPeer(
@@ -217,14 +228,15 @@ public final class PeerFactory {
       StateMachine<?> machine,
       PeerSettings settings,
       PeerEnvironment environment,
-      LongSupplier journalLoss) {
+      LongSupplier journalLoss,
+      PeerPersistence.Guard guard) {
     requireValidNameAndJournalConfig(system, group, settings);
     if (machine instanceof OnDiskStateMachine onDisk) {
       onDisk.attach(system, group, id);
     }
     var persistence =
         PeerStorage.persistenceOf(group, id, settings)
-            .factory(journalLoss, environment.network().upgrade(), PeerPersistence.Guard.NONE);
+            .factory(journalLoss, environment.network().upgrade(), guard);
     return create(system, group, id, founders, machine, settings, environment, persistence);
   }
 
@@ -266,6 +278,7 @@ public final class PeerFactory {
   public static void validateAndOpenJournal(
       ActorSystem<?> system, String group, StateMachine<?> machine, PeerSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
+    DurableStorage.require(system);
     if (!(machine instanceof MovableStateMachine)) {
       requireNotReserved(group);
     }

@@ -383,7 +383,7 @@ public final class RaftNode implements Extension {
 
   /** Returns true if the group has a fixed map of nodes, and this node accepts newcomers. */
   public boolean mayHaveUnlistedMembers(String group) {
-    return settings.acceptNewcomers();
+    return settings.acceptNewcomers() && peerDiscovery.contains(group);
   }
 
   /**

@@ -58,15 +58,6 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
     this.processEndDetector = processEndDetector;
   }
 
-  InboundConnection(
-      String self,
-      FrameFormat format,
-      FrameAssembler fragments,
-      Listener listener,
-      ProcessEndDetector processEndDetector) {
-    this(self, format, fragments, listener, processEndDetector, new HelloExchange(self));
-  }
-
   boolean hasReceivedHello() {
     return from != null;
   }
