@@ -292,9 +292,9 @@ public record Problem(
 
     /**
      * Some nodes do not use mutual TLS, so any process that reaches their Pekko Raft port can read
-     * and delete all data.
+     * and delete all data. Such a node starts only with {@code pekko-raft.trusted-network = on}.
      */
-    NO_MUTUAL_TLS(Severity.WARNING),
+    NO_MUTUAL_TLS(Severity.NOTICE),
     /**
      * The wall clock of a node is wrong, or the node's time is uncertain because it has jumped or
      * no majority of the nodes confirms it.
