@@ -190,6 +190,20 @@ class ChangedValueTest {
 
   record OwnOrder(Line line) {}
 
+  record Opened(@JsonFormat(pattern = "yyyy-MM-dd HH:mm", timezone = "UTC") ZonedDateTime at)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("a format that converts to UTC keeps that offset, and accepts the zone of that name")
+  void formatInUtc() {
+    var codec = new PayloadCodec(kit.system());
+    var opened = new Opened(ZonedDateTime.parse("2030-01-01T10:00Z"));
+
+    assertThat(codec.decode(codec.encodeAsync(opened).join())).isEqualTo(opened);
+    assertThat(codec.encodeAsync(new Opened(ZonedDateTime.parse("2030-01-01T10:00Z[UTC]"))))
+        .isCompleted();
+  }
+
   @Test
   @DisplayName("the journal accepts an equivalent copy, and any copy of the application's binding")
   void acceptedEvent() {

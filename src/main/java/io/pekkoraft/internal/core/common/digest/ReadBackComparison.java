@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import java.lang.reflect.Modifier;
 import java.net.URL;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
@@ -19,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -207,7 +207,9 @@ public final class ReadBackComparison {
       // Compare the classes of numbers explicitly, because the equals methods of Scala's BigInt and
       // BigDecimal accept numbers of other types.
       var isOtherNumber = written instanceof Number && written.getClass() != read.getClass();
-      return isOtherNumber ? otherType(written, read) : compareWithEquals(written, read);
+      return isOtherNumber
+          ? otherType(written, read)
+          : compareWithEquals(normalized(written), normalized(read));
     }
     var copy = ValueShape.of(read, serializers);
     if (shape instanceof Container container) {
@@ -246,6 +248,17 @@ public final class ReadBackComparison {
     return copy instanceof Scalar || copy instanceof Container
         ? otherType(written, read)
         : Optional.empty();
+  }
+
+  /**
+   * Replaces a zone that has a fixed offset, such as "UTC", with that offset. A format cannot tell
+   * the two apart. A state must keep even this difference, because the peers compare their states.
+   */
+  private Object normalized(Object value) {
+    return (purpose == Purpose.VALUE || purpose == Purpose.TIMER)
+            && value instanceof ZonedDateTime time
+        ? time.withZoneSameInstant(time.getZone().normalized())
+        : value;
   }
 
   private boolean isIgnoredTime(Object value) {
@@ -505,7 +518,7 @@ public final class ReadBackComparison {
         || shape instanceof Opaque
             && !(value instanceof Record)
             && HAS_EQUALS.get(value.getClass())) {
-      hash = Objects.hashCode(value);
+      hash = value == null ? 0 : normalized(value).hashCode();
     }
     return DigestGenerator.mix(hash);
   }

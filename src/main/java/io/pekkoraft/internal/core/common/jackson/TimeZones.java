@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,12 +32,25 @@ public final class TimeZones extends NopAnnotationIntrospector {
     }
   }
 
-  /** Disables the feature for a property with a pattern, unless its annotation enables it. */
+  /**
+   * Disables the feature for a property with a pattern, unless its annotation enables it.
+   *
+   * <p>If the format converts to UTC, the value is read with {@code ZoneOffset.UTC}, as {@code
+   * jackson-cbor} reads it. Release 0.4.0 could store a format with the shape {@code STRING} or
+   * with a zone id, so those keep the zone with which that release read them.
+   */
   @Override
   public JsonFormat.@Nullable Value findFormat(Annotated annotated) {
     var format = annotated.getAnnotation(JsonFormat.class);
-    return format == null || format.pattern().isEmpty()
-        ? null
-        : JsonFormat.Value.empty().withoutFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID);
+    if (format == null || format.pattern().isEmpty()) {
+      return null;
+    }
+    var value =
+        JsonFormat.Value.empty().withoutFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID);
+    return Set.of("UTC", "GMT", "Z").contains(format.timezone())
+            && format.shape() != JsonFormat.Shape.STRING
+            && !format.pattern().contains("VV")
+        ? value.withFeature(JsonFormat.Feature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+        : value;
   }
 }

@@ -36,18 +36,16 @@ import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how data is read that an earlier release of the application or the library has stored. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class StoredValuesTest {
   private static final int JACKSON_CBOR = 33;
   private static final int OWN = CborValueSerializer.IDENTIFIER;
 
   @AutoClose("shutdownTestKit")
-  private final ActorTestKit kit =
+  private static final ActorTestKit KIT =
       ActorTestKit.create(
           ConfigFactory.parseString(
               """
@@ -59,7 +57,7 @@ class StoredValuesTest {
               """
                   .replace("TEST", StoredValuesTest.class.getName())));
 
-  private final Serialization serialization = SerializationExtension.get(kit.system());
+  private final Serialization serialization = SerializationExtension.get(KIT.system());
 
   record Account(String owner, long cents) implements CborSerializable {}
 

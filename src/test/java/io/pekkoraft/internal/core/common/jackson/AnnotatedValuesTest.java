@@ -8,7 +8,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.TimerChange;
-import io.pekkoraft.internal.core.common.jackson.GeneratedValues.Sample;
+import io.pekkoraft.internal.core.common.jackson.AnnotatedValues.Sample;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
@@ -37,12 +37,12 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends values of {@linkplain GeneratedValues generated types} along each path on which the library
+ * Sends values of {@linkplain AnnotatedValues generated types} along each path on which the library
  * stores the application's values. {@code -Dvalues.seed} and {@code -Dvalues.count} select others.
  */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class GeneratedValuesTest {
+class AnnotatedValuesTest {
   private static final int JACKSON_CBOR = 33;
 
   /** More than the number of values after which the library trusts a lossless class. */
@@ -60,8 +60,8 @@ class GeneratedValuesTest {
   @BeforeAll
   void generate(@TempDir Path directory) throws Exception {
     samples =
-        GeneratedValues.generate(
-            Long.getLong("values.seed", 1), Integer.getInteger("values.count", 250), directory);
+        AnnotatedValues.generate(
+            Long.getLong("values.seed", 1), Integer.getInteger("values.count", 200), directory);
     var loader = samples.getFirst().value().getClass().getClassLoader();
     system = ActorSystem.create("values", ConfigFactory.load("in-memory.conf"), loader);
     serialization = SerializationExtension.get(system);

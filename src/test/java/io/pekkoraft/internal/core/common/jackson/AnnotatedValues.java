@@ -23,7 +23,7 @@ import javax.tools.ToolProvider;
  * Generates and compiles random types with Jackson's usual annotations, and one value of each. All
  * of the types implement {@code equals}, so that a test needs none of the library's comparisons.
  */
-final class GeneratedValues {
+final class AnnotatedValues {
   /**
    * A command of a generated class.
    *
@@ -53,17 +53,17 @@ final class GeneratedValues {
   private boolean hasTimeFormat;
   private int names;
 
-  private GeneratedValues(Random random) {
+  private AnnotatedValues(Random random) {
     this.random = random;
   }
 
   /** Returns the samples, whose classes share a class loader that reads from {@code directory}. */
   static List<Sample> generate(long seed, int count, Path directory) throws Exception {
     var random = new Random(seed);
-    var generators = new ArrayList<GeneratedValues>();
+    var generators = new ArrayList<AnnotatedValues>();
     var source = new StringBuilder(IMPORTS);
     for (var i = 0; i < count; i++) {
-      var generator = new GeneratedValues(random);
+      var generator = new AnnotatedValues(random);
       generator.root();
       generators.add(generator);
       source.append("class Case%d {%n%s}%n".formatted(i, generator.declarations));
@@ -93,7 +93,7 @@ final class GeneratedValues {
       throw new AssertionError(errors.toString(StandardCharsets.UTF_8));
     }
     return new URLClassLoader(
-        new URL[] {directory.toUri().toURL()}, GeneratedValues.class.getClassLoader());
+        new URL[] {directory.toUri().toURL()}, AnnotatedValues.class.getClassLoader());
   }
 
   private void root() {
