@@ -218,7 +218,7 @@ public final class OtherGroupDetector {
    * its clients expect the other group. Also returns true if this peer has retired.
    */
   public boolean isExpectedByOtherGroup() {
-    return state.identity().isRetired() || recentOtherLeader().isPresent();
+    return state.identity().hasRetired() || recentOtherLeader().isPresent();
   }
 
   private Optional<OtherLeader> recentOtherLeader() {
@@ -275,7 +275,7 @@ public final class OtherGroupDetector {
    * report, for example because neither conflict has been seen recently.
    */
   public Optional<String> problem() {
-    if (state.identity().isRetired()) {
+    if (state.identity().hasRetired()) {
       return Optional.of(describeRetirement());
     }
     return recentOtherLeader().map(this::describe).or(this::discoveryProblem);

@@ -74,7 +74,7 @@ public record PeerIdentity(
   }
 
   /** Returns true if this identity results from {@link #retiredBy}. */
-  public boolean isRetired() {
+  public boolean hasRetired() {
     return !formerGroup.equals(GroupId.NONE)
         && initialConfiguration.incarnations().containsValue(Incarnation.of(~incarnation.value()));
   }
