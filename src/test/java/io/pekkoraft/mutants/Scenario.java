@@ -271,6 +271,7 @@ enum Scenario implements LongFunction<String> {
   DRILL(1, new UnitTests("recovery.archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("cluster.placement.driver.ReplicaMoveTest")),
   MOVE_PLANS(1, new UnitTests("cluster.placement.plan.MovePlannerTest")),
+  JOINING_RULES(1, new UnitTests("cluster.placement.cluster.ClusterJoinerTest")),
   FOUNDING_STEPS(1, new UnitTests("cluster.placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingScenarios::majorityRestarts),
   NEW_MEMBER(2, FoundingScenarios::newMemberWrites),
