@@ -25,6 +25,7 @@ import io.pekkoraft.testkit.ShelfLoad;
 import io.pekkoraft.testkit.StopScenarios;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerScenarios;
+import io.pekkoraft.testkit.UpgradeScenarios;
 import io.pekkoraft.testkit.UpkeepScenarios;
 import io.pekkoraft.testkit.VersionScenarios;
 import io.pekkoraft.testkit.ViewMaintenanceScenarios;
@@ -104,6 +105,9 @@ enum Scenario implements LongFunction<String> {
   VERSION_IN_EFFECT_DROPPED(5, HistoryScenarios::versionInEffectDropped),
   NEWER_SNAPSHOT(5, VersionScenarios::rollbackWithNewerSnapshot),
   OUTDATED_VOTER(5, VersionScenarios::outdatedNewVoter),
+  ROLLING_UPGRADE(2, UpgradeScenarios::rollingUpgrade),
+  FORMAT_OF_NEW_GROUP(2, UpgradeScenarios::newGroup),
+  OLD_NEWCOMER(2, UpgradeScenarios::oldNewcomer),
   VERSION_OF_NEW_GROUP(5, VersionScenarios::newGroup),
   LEADER_WITHOUT_REPLIES(10, SteppingDownScenarios::leaderWithoutReplies),
   FAILED_TRANSFER(10, SteppingDownScenarios::failedTransfer),
