@@ -145,7 +145,7 @@ groups:
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/backup.md#turn-the-archive-on
       - alert: RaftStatusWarning
         # Finds the warnings that have no metric of their own, such as a late scrub of a node. If you
-        # accept one permanently, such as missing TLS in a private network, raise the 0 to 1.
+        # accept one permanently, raise the 0 to 1.
         expr: max by (job) (pekko_raft_cluster_problems{severity="warning"}) > 0
         for: 1h
         labels: {severity: warning}

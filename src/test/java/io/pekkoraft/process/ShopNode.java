@@ -142,20 +142,13 @@ final class ShopNode {
         shop { host = "%s", port = %d }
         pekko { remote.artery.canonical.port = %d, management.http.port = %d }
         pekko-raft.data-dir = "%s"
-        pekko-raft.trusted-network = %b
         pekko-raft.http { host = ${shop.host}, port = %d, admin-token = "%s" }
         """
             .formatted(
-                number,
-                ip(),
-                shopPort,
-                arteryPort,
-                managementPort,
-                dataDir(),
-                !ip().startsWith("127."),
-                adminPort,
-                TOKEN);
-    return cluster.application() + own + cluster.settings() + String.join("\n", settings);
+                number, ip(), shopPort, arteryPort, managementPort, dataDir(), adminPort, TOKEN);
+    // Only in a network namespace, because earlier releases reject the setting.
+    var network = ip().startsWith("127.") ? "" : "pekko-raft.trusted-network = on\n";
+    return cluster.application() + own + network + cluster.settings() + String.join("\n", settings);
   }
 
   /** Starts the process unless it runs, and does not wait for it. */

@@ -14,7 +14,6 @@ import io.pekkoraft.internal.core.transport.node.NodeTraffic;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
-import io.pekkoraft.tool.cli.Shell;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -30,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TlsMonitoringTest {
   @Test
   @DisplayName(
-      "the expiry of the certificate is a metric, and ctl names each node with an open port")
+      "the expiry of the certificate is a metric, and a notice names each node with an open port")
   void reportsExpiryAndOpenPorts(@TempDir Path directory) throws Exception {
     var certificates = Certificates.in(directory, "--days", "3", "--node", "n1=127.0.0.1");
     var settings =
@@ -64,9 +63,12 @@ class TlsMonitoringTest {
 
       traffic.pretendOpenPorts();
       awaitUntil(() ->
-          Shell.run("ctl", "-e", endpoint, "status")
-              .err()
-              .contains("Warning: No mutual TLS on p1, p2"));
+          await(ClusterMonitor.get(nodes.system("p1")).status())
+              .problems(Problem.Kind.NO_MUTUAL_TLS)
+              .stream()
+              .anyMatch(it ->
+                  it.severity() == Problem.Severity.NOTICE
+                      && it.text().contains("No mutual TLS on p1, p2")));
     }
   }
 

@@ -88,7 +88,10 @@ class ConfigLayoutsTest {
   }
 
   private static ActorSystem<Void> start(Layout layout, String settings) throws Exception {
-    var port = "\npekko.remote.artery.canonical.port = " + FreePorts.next() + "\n";
+    var port =
+        "\npekko.remote.artery.canonical { hostname = 127.0.0.1, port = "
+            + FreePorts.next()
+            + " }\n";
     var config = layout.load.apply(settings + port);
     return ActorSystem.create(
         Behaviors.empty(), "shop", BootstrapSetup.create(config).withClassloader(loader));

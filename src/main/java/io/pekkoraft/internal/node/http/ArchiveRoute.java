@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The HTTP routes that inspect and control the archive, which is the cluster's continuous backup
  * for point-in-time recovery. The command-line tool {@code pekko-raft ctl} calls them. All routes
- * require the admin token (a shared secret under {@code pekko-raft.http}), if one is configured.
+ * require the admin token (a shared secret under {@code pekko-raft.http}).
  *
  * <p>All routes use POST and are under {@code /raft/archive/}. A question mark denotes an optional
  * field of the JSON body.

@@ -23,8 +23,8 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
 /**
  * The HTTP routes that {@code pekko-raft ctl backup} and {@code ctl export} call. A backup contains
  * all of the application's data, so every route requires the admin token (a shared secret under
- * {@code pekko-raft.http}), if one is configured. The routes do not change that data, so even a
- * server that is configured to reject all changes serves them.
+ * {@code pekko-raft.http}). The routes do not change that data, so even a server that is configured
+ * to reject all changes serves them.
  *
  * <p>For an export, the tool downloads a backup of the event store (the replicated journal) and
  * reads it locally. An incremental export contains only the writes after a given offset. An offset

@@ -28,7 +28,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * The HTTP routes with which an operator lists and reads the entities in the event store (the
  * replicated journal). The web console and {@code pekko-raft ctl} call the routes, and {@link
  * EntityReader} performs most of the reads. The POST routes return application data, so they
- * require the admin token (a shared secret under {@code pekko-raft.http}), if one is configured.
+ * require the admin token (a shared secret under {@code pekko-raft.http}).
  *
  * <p>The table shows the fields of each JSON body, with a question mark for an optional field. Each
  * body may also have a {@code "namespace"}, which selects the entities of one tenant. {@code

@@ -29,7 +29,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * The HTTP routes with which an operator deletes stored data of entities (a cleanup) or replaces
  * the payload of an event. Each operation has a preview, which reports its effects and risks
  * without changing anything. All routes require the admin token (a shared secret under {@code
- * pekko-raft.http}), if one is configured.
+ * pekko-raft.http}).
  *
  * <p>If an individual change is rejected as too risky, the response has status 200 and reports the
  * rejection in its body.

@@ -130,8 +130,8 @@ public final class TcpTransport implements NodeTransport {
           "This node would listen on "
               + bindAddress.getHostString()
               + " without mutual TLS, so any process that reaches it could read and delete all"
-              + " data. Turn on mutual TLS as docs/operations/security.md describes, or set"
-              + " pekko.remote.artery.canonical.hostname to 127.0.0.1. "
+              + " data. Turn on mutual TLS as docs/operations/security.md describes, or listen on"
+              + " 127.0.0.1 (pekko.remote.artery.canonical.hostname and bind.hostname). "
               + TrustedNetwork.ADVICE);
     }
     this.listener = listener;
