@@ -68,6 +68,7 @@ final class Mutants {
             FoundingMutants.all(),
             NotificationMutants.all(),
             RepairMutants.all(),
+            DivergenceMutants.all(),
             ReleaseMutants.all(),
             SliceMutants.all(),
             SourceMutants.all(),

@@ -1,4 +1,5 @@
 package io.pekkoraft.mutants;
+import io.pekkoraft.testkit.DivergenceScenarios;
 
 import io.pekkoraft.internal.recovery.archive.ArchiveSimulation;
 import io.pekkoraft.internal.store.replica.StoreScenarios;
@@ -340,6 +341,12 @@ enum Scenario implements LongFunction<String> {
   REMOVAL_NOTICE(10, MembershipScenarios::removalNotice),
   UNREACHABLE_VOTER(10, MembershipScenarios::unreachableVoter),
   LEARNER_WITHOUT_DISK(10, MembershipScenarios::learnerWithoutDisk),
+  OUTVOTED_LEADER(3, DivergenceScenarios::outvotedLeader),
+  RIGHT_MINORITY(3, DivergenceScenarios::rightMinority),
+  NO_MAJORITY(3, DivergenceScenarios::noMajority),
+  UNSAVED_QUARANTINE(3, DivergenceScenarios::quarantineWithoutSnapshot),
+  CHANGED_HANDLER(3, DivergenceScenarios::changedHandlerOnAllPeers),
+  ROLLING_CHANGED_HANDLER(3, DivergenceScenarios::changedHandlerOnePeerAtATime),
   LOST_END(10, RepairScenarios::lostEnd),
   FORGOTTEN_TERM(10, RepairScenarios::forgottenTerm),
   CRASH_DURING_REPAIR(10, RepairScenarios::crashDuringRepair),

@@ -1,4 +1,5 @@
 package io.pekkoraft.admin.health;
+import java.util.List;
 
 import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.explained;
 import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.voters;
@@ -46,6 +47,16 @@ class HealthRulesTest {
   @DisplayName("a peer that has caught up is ready, even with a full disk")
   void ready() {
     assertThat(report(Check.READY, explained(FOLLOWER.withDiskFull(true))).isHealthy()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a state that differs keeps its own node from being ready, and not that of the leader")
+  void stateDiverged() {
+    var problem = Problem.of(Kind.STATE_DIVERGED, "differs").ofPeer(FOLLOWER.group(), FOLLOWER.id());
+    var leader = TestPeers.follower("p1");
+
+    assertFails(new Explanation(FOLLOWER.group(), FOLLOWER.id(), Optional.of(LEADERLESS), List.of(problem)), Kind.STATE_DIVERGED, Check.READY);
+    assertThat(report(Check.READY, new Explanation(leader.group(), leader.id(), Optional.of(leader), List.of(problem))).isHealthy()).isTrue();
   }
 
   @Test

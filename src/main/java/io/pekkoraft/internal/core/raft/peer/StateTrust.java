@@ -98,7 +98,7 @@ public final class StateTrust {
   public void failReplay(LogIndex foundAt) {
     failedReplay =
         replay.map(
-            it -> new StateQuarantine(StateQuarantine.Cause.REPLAY_DIFFERS, it.from(), foundAt));
+            it -> new StateQuarantine(StateQuarantine.Cause.REPLAY_DIFFERS, it.from(), foundAt, false));
   }
 
   /** Ends the replay, because its state was verified, chosen by an operator, or replaced. */

@@ -34,7 +34,7 @@ import java.util.function.BiFunction;
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
  *            elapsed:8 wall-clock:8 session-time:8 count:4 timer* extension?
  *   extension := format-version:4 quarantine
- *   quarantine := 0:1 | 1:1 cause:1 equal-at:8 found-at:8
+ *   quarantine := 0:1 | 1:1 cause:1 equal-at:8 found-at:8 was-leader:1
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
@@ -74,10 +74,11 @@ final class RuntimeStateFormat {
       out.writeInt(state.formatVersion());
       out.writeBoolean(state.quarantine().isPresent());
       if (state.quarantine().orElse(null)
-          instanceof StateQuarantine(var cause, var equalAt, var foundAt)) {
+          instanceof StateQuarantine(var cause, var equalAt, var foundAt, var wasLeader)) {
         out.writeByte(cause.ordinal());
         out.writeLong(equalAt.value());
         out.writeLong(foundAt.value());
+        out.writeBoolean(wasLeader);
       }
     }
   }
@@ -116,7 +117,7 @@ final class RuntimeStateFormat {
         var cause = StateQuarantine.Cause.values()[in.readByte()];
         quarantine =
             Optional.of(
-                new StateQuarantine(cause, LogIndex.of(in.readLong()), LogIndex.of(in.readLong())));
+                new StateQuarantine(cause, LogIndex.of(in.readLong()), LogIndex.of(in.readLong()), in.readBoolean()));
       }
     }
     return new RuntimeState(

@@ -80,6 +80,25 @@ class FileSnapshotStorageTest {
   }
 
   @Test
+  @DisplayName("the last snapshot that was kept aside, and the fingerprint, outlast all snapshots")
+  void keepsAside() throws IOException {
+    var first = write(storage, 8, content(10));
+    var second = write(storage, 9, content(11));
+    var file = Files.readAllBytes(directory.resolve(SnapshotFileNames.committed(second.id())));
+    assertThat(storage.fingerprint()).isEmpty();
+
+    storage.saveFingerprint(Bytes.wrap(content(20)));
+    storage.keepAside(first.id());
+    storage.keepAside(second.id());
+    storage.retain(List.of());
+
+    var copy = SnapshotFileNames.keptAside(second.id());
+    assertThat(names(directory)).containsExactlyInAnyOrder(copy, SnapshotFileNames.FINGERPRINT);
+    assertThat(directory.resolve(copy)).hasBinaryContent(file);
+    assertThat(storage.fingerprint()).contains(Bytes.wrap(content(20)));
+  }
+
+  @Test
   @DisplayName("all snapshots except the retained ones are deleted, even one that is being read")
   void deletesUnretainedSnapshots() throws IOException {
     var first = write(storage, 8, content(70_000));

@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
+import io.pekkoraft.PeerId;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
@@ -18,7 +19,7 @@ import java.util.Optional;
  * @param differentAt the index at which the states were compared
  */
 record Divergence(
-    List<StateHolder> outvoted, boolean hasMajority, LogIndex equalAt, LogIndex differentAt) {
+    List<StateHolder> outvoted, PeerId leader, boolean hasMajority, LogIndex equalAt, LogIndex differentAt) {
   static Divergence of(LogEntry entry) {
     return RaftCbor.read(entry.payload(), Divergence.class);
   }
@@ -30,7 +31,7 @@ record Divergence(
   Optional<StateQuarantine> quarantineOf(StateHolder peer) {
     var cause = hasMajority ? StateQuarantine.Cause.OUTVOTED : StateQuarantine.Cause.NO_MAJORITY;
     return outvoted.contains(peer)
-        ? Optional.of(new StateQuarantine(cause, equalAt, differentAt))
+        ? Optional.of(new StateQuarantine(cause, equalAt, differentAt, peer.peer().equals(leader)))
         : Optional.empty();
   }
 }

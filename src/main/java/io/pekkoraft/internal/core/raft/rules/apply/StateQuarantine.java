@@ -9,8 +9,9 @@ import io.pekkoraft.LogIndex;
  *
  * @param equalAt the last index at which the state is known to have been right, or 0
  * @param foundAt the index at which the state was found to differ, or was superseded
+ * @param wasLeader true if the peer led when the states were compared
  */
-public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt) {
+public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt, boolean wasLeader) {
   /** Snapshots store the ordinal, so add new causes at the end. */
   public enum Cause {
     /** A majority of the voters agrees on another state. */
@@ -27,7 +28,7 @@ public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt) {
   public String description(String group) {
     String repair = "`pekko-raft ctl repair-state " + group + " PEER`";
     String choose =
-        " Usually the state machine is not deterministic, or a handler was changed without raising"
+        (wasLeader ? " It was the leader, so clients have received results from its state." : "") + " Usually the state machine is not deterministic, or a handler was changed without raising"
             + " StateMachine.version(). Choose the peer with the right state, and run "
             + repair
             + " (docs/raft/troubleshooting.md#states-differ)";

@@ -1,4 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.Query;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Transfers.transferLeadership;
@@ -41,6 +44,8 @@ class StateCheckTest {
 
   record Add(long amount, boolean negate) implements Command<Long>, CborSerializable {}
 
+  record Total() implements Query<Long>, CborSerializable {}
+
   /** Sums the amounts. The old version of the handler ignores {@code negate}. */
   private static final class Sum extends StateMachine<Long> {
     private final boolean isOldVersion;
@@ -52,6 +57,11 @@ class StateCheckTest {
     @Override
     public Long emptyState() {
       return 0L;
+    }
+
+    @Override
+    public QueryHandler<Long> queryHandler() {
+      return (sum, total) -> sum;
     }
 
     @Override
@@ -68,14 +78,12 @@ class StateCheckTest {
   }
 
   @Test
-  @DisplayName(
-      "if one peer has an older handler, the leader reports the state divergence in an event and"
-          + " in explain(), and the next leader reports it again")
+  @DisplayName("a peer with an older handler is reported and quarantined, until the group is repaired")
   void olderHandlerCausesStateDivergence() throws Exception {
-    var events = kit.<RaftEvent.StateDiverged>createTestProbe();
-    kit.system()
-        .eventStream()
-        .tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, events.getRef()));
+    var diverged = kit.<RaftEvent.StateDiverged>createTestProbe();
+    var quarantined = kit.<RaftEvent.StateQuarantined>createTestProbe();
+    kit.system().eventStream().tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, diverged.getRef()));
+    kit.system().eventStream().tell(new EventStream.Subscribe<>(RaftEvent.StateQuarantined.class, quarantined.getRef()));
     // The first state machine is created only to check the snapshot format, and the next three
     // belong to the peers. The last peer gets the old version of the handler.
     var created = new AtomicInteger();
@@ -88,21 +96,22 @@ class StateCheckTest {
 
     await(group.propose(new Add(10, false)));
     await(group.propose(new Add(5, true)));
-    var event = events.receiveMessage();
+    var event = diverged.receiveMessage();
     assertThat(event.description()).contains("has a different state than", "different versions");
     assertThat(event.equalAt()).isLessThanOrEqualTo(event.differentAt());
-    var explained = await(group.admin().explain()).get(event.peer());
-    assertThat(explained.problems())
-        .extracting(Problem::kind)
-        .contains(Problem.Kind.STATE_DIVERGED);
+    var outvoted = quarantined.receiveMessage().peer();
+    assertThat(await(group.admin().explain()).get(outvoted).problems())
+        .anyMatch(it -> it.kind() == Problem.Kind.STATE_DIVERGED && it.text().contains("ctl repair-state sum"));
+    assertThat(await(group.read(new Total()))).isEqualTo(5);
 
-    // A leader that is elected later detects the divergence again.
-    transferLeadership(group.admin(), event.follower());
-    events.fishForMessage(
-        Duration.ofSeconds(20),
-        next ->
-            next.peer().equals(event.peer())
-                ? FishingOutcomes.continueAndIgnore()
-                : FishingOutcomes.complete());
+    await(group.admin().repairState(outvoted, Duration.ofMinutes(1)));
+
+    assertThat(await(group.admin().explain()).values())
+        .flatExtracting(Explanation::problems)
+        .noneMatch(it -> it.kind() == Problem.Kind.STATE_DIVERGED);
+    for (var peer : group.admin().peers()) {
+      transferLeadership(group.admin(), peer);
+      assertThat(await(group.read(new Total()))).isEqualTo(15);
+    }
   }
 }
