@@ -1,7 +1,9 @@
 package io.pekkoraft.mutants;
-import java.util.stream.Stream;
-import static io.pekkoraft.mutants.Mutant.mutant;
+
 import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
 
 /** Mutants in the containment and the repair of states that differ. */
 final class DivergenceMutants {
@@ -11,17 +13,102 @@ final class DivergenceMutants {
 
   static Stream<Mutant> all() {
     return Stream.of(
-mutant("an outvoted leader is not quarantined", RULE, Scenario.OUTVOTED_LEADER, edit("internal/core/raft/feature/digest/LeaderDigests.java", ".ifPresent(this::append);", ";")),
-mutant("a quarantined peer leads", RULE, Scenario.NO_MAJORITY, edit("internal/core/raft/feature/digest/QuarantineGuard.java", "case LEAD -> !trust.mayLead();", "case LEAD -> false;")),
-mutant("a quarantined peer answers reads", RULE, Scenario.OUTVOTED_LEADER, edit("internal/core/raft/peer/StateTrust.java", "return quarantine().isEmpty() &&", "return true &&")),
-mutant("a peer does not preserve a state that differs", RULE, Scenario.NO_MAJORITY, edit("internal/core/raft/feature/digest/QuarantineGuard.java", "peer.snapshots().takeSoon(index);", "if (entry.kind() == LogEntry.Kind.STATE_REPAIR) { peer.snapshots().takeSoon(index); }")),
-mutant("a snapshot forgets the quarantine", RULE, Scenario.NO_MAJORITY, edit("internal/core/raft/persistence/RuntimeStateFormat.java", "quarantine = Optional.of(", "Optional.of(")),
-mutant("a restarted peer overlooks the quarantine in its log", RULE, Scenario.UNSAVED_QUARANTINE, edit("internal/core/raft/feature/digest/QuarantineGuard.java", "state.log().forEach(LogEntry.Kind.DIVERGENCE, this::announce);", "")),
-mutant("the majority is quarantined too", RULE, Scenario.OUTVOTED_LEADER, edit("internal/core/raft/feature/digest/StateDigestComparison.java", "&& !isInMajority(peer, all, members);", ";")),
-mutant("a repair leaves the states of the majority", RULE, Scenario.RIGHT_MINORITY, edit("internal/core/raft/feature/digest/RepairSource.java", "return source.equals(peer)", "return true")),
-mutant("a replaced state is not kept aside", RULE, Scenario.OUTVOTED_LEADER, edit("internal/core/raft/peer/PeerSnapshots.java", "if (trust.quarantine().isPresent()) {", "if (false) {")),
-mutant("a replay with another result is accepted", RULE, Scenario.CHANGED_HANDLER, edit("internal/core/raft/feature/digest/ReplayCheck.java", "replayed.filter(saved.fingerprint()::differsFrom).isPresent()", "false")),
-mutant("a peer stores a replayed state that differs", RULE, Scenario.CHANGED_HANDLER, edit("internal/core/raft/peer/PeerSnapshots.java", "} else if (!trust.mayStore()) {", "} else if (false) {")),
-mutant("a peer whose replay differs does not ask for a snapshot", RULE, Scenario.ROLLING_CHANGED_HANDLER, edit("internal/core/raft/feature/digest/QuarantineGuard.java", "case REPLAY_DIFFERS -> state.requireSnapshot();", "case REPLAY_DIFFERS -> {}")));
+        mutant(
+            "an outvoted leader is not quarantined",
+            RULE,
+            Scenario.OUTVOTED_LEADER,
+            edit(
+                "internal/core/raft/feature/digest/LeaderDigests.java",
+                ".ifPresent(this::append);",
+                ";")),
+        mutant(
+            "a quarantined peer leads",
+            RULE,
+            Scenario.NO_MAJORITY,
+            edit(
+                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "case LEAD -> !trust.mayLead();",
+                "case LEAD -> false;")),
+        mutant(
+            "a quarantined peer answers reads",
+            RULE,
+            Scenario.OUTVOTED_LEADER,
+            edit(
+                "internal/core/raft/peer/StateTrust.java",
+                "return quarantine().isEmpty() &&",
+                "return true &&")),
+        mutant(
+            "a peer does not preserve a state that differs",
+            RULE,
+            Scenario.NO_MAJORITY,
+            edit(
+                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "peer.snapshots().takeSoon(index);",
+                "if (entry.kind() == LogEntry.Kind.STATE_REPAIR) {"
+                    + " peer.snapshots().takeSoon(index); }")),
+        mutant(
+            "a snapshot forgets the quarantine",
+            RULE,
+            Scenario.NO_MAJORITY,
+            edit(
+                "internal/core/raft/persistence/RuntimeStateFormat.java",
+                "quarantine = Optional.of(",
+                "Optional.of(")),
+        mutant(
+            "a restarted peer overlooks the quarantine in its log",
+            RULE,
+            Scenario.UNSAVED_QUARANTINE,
+            edit(
+                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "state.log().forEach(LogEntry.Kind.DIVERGENCE, this::announce);",
+                "")),
+        mutant(
+            "the majority is quarantined too",
+            RULE,
+            Scenario.OUTVOTED_LEADER,
+            edit(
+                "internal/core/raft/feature/digest/StateDigestComparison.java",
+                "&& !isInMajority(peer, all, members);",
+                ";")),
+        mutant(
+            "a repair leaves the states of the majority",
+            RULE,
+            Scenario.RIGHT_MINORITY,
+            edit(
+                "internal/core/raft/feature/digest/RepairSource.java",
+                "return source.equals(peer)",
+                "return true")),
+        mutant(
+            "a replaced state is not kept aside",
+            RULE,
+            Scenario.OUTVOTED_LEADER,
+            edit(
+                "internal/core/raft/peer/PeerSnapshots.java",
+                "if (trust.quarantine().isPresent()) {",
+                "if (false) {")),
+        mutant(
+            "a replay with another result is accepted",
+            RULE,
+            Scenario.CHANGED_HANDLER,
+            edit(
+                "internal/core/raft/feature/digest/ReplayCheck.java",
+                "replayed.filter(saved.fingerprint()::differsFrom).isPresent()",
+                "false")),
+        mutant(
+            "a peer stores a replayed state that differs",
+            RULE,
+            Scenario.CHANGED_HANDLER,
+            edit(
+                "internal/core/raft/peer/PeerSnapshots.java",
+                "} else if (!trust.mayStore()) {",
+                "} else if (false) {")),
+        mutant(
+            "a peer whose replay differs does not ask for a snapshot",
+            RULE,
+            Scenario.ROLLING_CHANGED_HANDLER,
+            edit(
+                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "case REPLAY_DIFFERS -> state.requireSnapshot();",
+                "case REPLAY_DIFFERS -> {}")));
   }
 }

@@ -1,5 +1,4 @@
 package io.pekkoraft.mutants;
-import io.pekkoraft.testkit.DivergenceScenarios;
 
 import io.pekkoraft.internal.recovery.archive.ArchiveSimulation;
 import io.pekkoraft.internal.store.replica.StoreScenarios;
@@ -10,6 +9,7 @@ import io.pekkoraft.testkit.ArchiveScenarios;
 import io.pekkoraft.testkit.CustomerViewChaos;
 import io.pekkoraft.testkit.CustomerViewScenarios;
 import io.pekkoraft.testkit.DisasterScenarios;
+import io.pekkoraft.testkit.DivergenceScenarios;
 import io.pekkoraft.testkit.DowningScenarios;
 import io.pekkoraft.testkit.FoundingScenarios;
 import io.pekkoraft.testkit.HistoryScenarios;

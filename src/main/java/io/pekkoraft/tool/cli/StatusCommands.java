@@ -2,8 +2,10 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.util.PrintableText;
@@ -12,6 +14,7 @@ import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupExplanation;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.PeerStatus;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -53,13 +56,15 @@ final class StatusCommands {
      *
      * @param peers the status of each member, which is empty if it could not be fetched, for
      *     example because the member does not respond
+     * @param stateDifferences the problems of peers whose states differ, which no index shows
      */
     private record GroupStatus(
         String group,
         Optional<PeerId> leader,
         Term term,
         GroupMembers configuration,
-        Map<PeerId, Optional<PeerStatus>> peers) {}
+        Map<PeerId, Optional<PeerStatus>> peers,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> stateDifferences) {}
 
     private static Report fetch(CtlCommand.GroupSubcommand command, Endpoints endpoints) {
       var cluster = command.cluster(endpoints);
@@ -74,9 +79,26 @@ final class StatusCommands {
           .flatMap(Set::stream)
           .distinct()
           .forEach(id -> peers.put(id, fetchPeer(endpoints, leader, id)));
+      var differences = fetchStateDifferences(endpoints, leader.group());
       return new Report(
-          new GroupStatus(leader.group(), leader.leader(), leader.term(), members, peers),
-          () -> print(command.ctl, leader, peers));
+          new GroupStatus(
+              leader.group(), leader.leader(), leader.term(), members, peers, differences),
+          () -> {
+            print(command.ctl, leader, peers);
+            differences.forEach(command.ctl::println);
+          });
+    }
+
+    private static List<String> fetchStateDifferences(Endpoints endpoints, String group) {
+      return endpoints
+          .get(CtlCommand.inGroup("/raft/explain", group), GroupExplanation.class)
+          .result()
+          .stream()
+          .flatMap(report -> report.peers().values().stream())
+          .flatMap(peer -> peer.problems().stream())
+          .filter(problem -> problem.kind() == Problem.Kind.STATE_DIVERGED)
+          .map(Problem::description)
+          .toList();
     }
 
     private static Optional<PeerStatus> fetchPeer(

@@ -1,5 +1,4 @@
 package io.pekkoraft.admin.health;
-import java.util.List;
 
 import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.explained;
 import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.voters;
@@ -15,6 +14,7 @@ import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -50,13 +50,24 @@ class HealthRulesTest {
   }
 
   @Test
-  @DisplayName("a state that differs keeps its own node from being ready, and not that of the leader")
+  @DisplayName(
+      "a state that differs keeps its own node from being ready, and not that of the leader")
   void stateDiverged() {
-    var problem = Problem.of(Kind.STATE_DIVERGED, "differs").ofPeer(FOLLOWER.group(), FOLLOWER.id());
+    var problem =
+        Problem.of(Kind.STATE_DIVERGED, "differs").ofPeer(FOLLOWER.group(), FOLLOWER.id());
     var leader = TestPeers.follower("p1");
 
-    assertFails(new Explanation(FOLLOWER.group(), FOLLOWER.id(), Optional.of(LEADERLESS), List.of(problem)), Kind.STATE_DIVERGED, Check.READY);
-    assertThat(report(Check.READY, new Explanation(leader.group(), leader.id(), Optional.of(leader), List.of(problem))).isHealthy()).isTrue();
+    assertFails(
+        new Explanation(FOLLOWER.group(), FOLLOWER.id(), Optional.of(LEADERLESS), List.of(problem)),
+        Kind.STATE_DIVERGED,
+        Check.READY);
+    assertThat(
+            report(
+                    Check.READY,
+                    new Explanation(
+                        leader.group(), leader.id(), Optional.of(leader), List.of(problem)))
+                .isHealthy())
+        .isTrue();
   }
 
   @Test

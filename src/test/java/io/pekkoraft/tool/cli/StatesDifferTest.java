@@ -1,31 +1,33 @@
 package io.pekkoraft.tool.cli;
-import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.StateMachine;
-import io.pekkoraft.store.javadsl.RaftStore;
-import java.nio.file.Path;
-import java.util.Optional;
-import io.pekkoraft.ClusterNodes;
-import java.util.ArrayList;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.cluster.javadsl.ClusterRaft;
-import org.junit.jupiter.api.Test;
-import io.pekkoraft.QueryHandler;
+import io.pekkoraft.ClusterNodes;
+import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.admin.Problem;
-import org.junit.jupiter.api.DisplayName;
 import io.pekkoraft.PeerId;
-import java.util.List;
-import org.junit.jupiter.api.io.TempDir;
-import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.Query;
-import io.pekkoraft.Command;
-import static io.pekkoraft.Futures.awaitValue;
-import static io.pekkoraft.Futures.awaitUntil;
-import static io.pekkoraft.Futures.await;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the runbook "States differ" on a cluster with a machine group. */
 @FullTier
@@ -66,7 +68,6 @@ class StatesDifferTest {
     };
   }
 
-
   @Test
   @DisplayName("status, may-stop and backup report the difference, and one command repairs it")
   void machineGroup() throws Exception {
@@ -83,10 +84,12 @@ class StatesDifferTest {
       var outvoted = awaitValue(() -> quarantinedPeer(group), Optional::isPresent).orElseThrow();
 
       assertThat(await(group.read(new Total()))).isEqualTo(5);
-      var port = await(RaftManagement.bind(nodes.system("n1"), "127.0.0.1", 0)).localAddress().getPort();
+      var port =
+          await(RaftManagement.bind(nodes.system("n1"), "127.0.0.1", 0)).localAddress().getPort();
       var shell = new Transcript("", port, directory);
       awaitUntil(() -> shell.ctl("status").out().contains("repair-state fees"));
-      assertThat(shell.ctl("status").exitCode()).isNotZero();
+      assertThat(shell.ctl("status --group fees").out()).contains("repair-state fees");
+      assertThat(shell.ctl("explain").exitCode()).isNotZero();
       for (var node : NODES) {
         assertThat(shell.ctl("may-stop " + node).exitCode()).isNotZero();
       }
@@ -99,13 +102,18 @@ class StatesDifferTest {
       assertThat(quarantinedPeer(group)).isEmpty();
       assertThat(await(group.read(new Total()))).isEqualTo(7);
       Shell.untilSuccess(() -> shell.ctl("may-stop n1"));
-      assertThat(await(RaftStore.get(nodes.system("n1")).backups().create(backup)).machineGroups()).containsExactly("fees");
+      assertThat(await(RaftStore.get(nodes.system("n1")).backups().create(backup)).machineGroups())
+          .containsExactly("fees");
     }
   }
 
   private static Optional<PeerId> quarantinedPeer(RaftGroup group) throws Exception {
     return await(group.admin().explain()).values().stream()
-        .filter(peer -> peer.problems().stream().anyMatch(it -> it.kind() == Problem.Kind.STATE_DIVERGED && it.peer().equals(Optional.of(peer.peer()))))
+        .filter(peer ->
+            peer.problems().stream()
+                .anyMatch(it ->
+                    it.kind() == Problem.Kind.STATE_DIVERGED
+                        && it.peer().equals(Optional.of(peer.peer()))))
         .map(Explanation::peer)
         .findFirst();
   }

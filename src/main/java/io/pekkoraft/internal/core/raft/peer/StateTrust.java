@@ -97,8 +97,8 @@ public final class StateTrust {
 
   public void failReplay(LogIndex foundAt) {
     failedReplay =
-        replay.map(
-            it -> new StateQuarantine(StateQuarantine.Cause.REPLAY_DIFFERS, it.from(), foundAt, false));
+        replay.map(it ->
+            new StateQuarantine(StateQuarantine.Cause.REPLAY_DIFFERS, it.from(), foundAt, false));
   }
 
   /** Ends the replay, because its state was verified, chosen by an operator, or replaced. */

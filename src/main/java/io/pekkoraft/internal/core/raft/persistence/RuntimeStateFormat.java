@@ -117,7 +117,11 @@ final class RuntimeStateFormat {
         var cause = StateQuarantine.Cause.values()[in.readByte()];
         quarantine =
             Optional.of(
-                new StateQuarantine(cause, LogIndex.of(in.readLong()), LogIndex.of(in.readLong()), in.readBoolean()));
+                new StateQuarantine(
+                    cause,
+                    LogIndex.of(in.readLong()),
+                    LogIndex.of(in.readLong()),
+                    in.readBoolean()));
       }
     }
     return new RuntimeState(

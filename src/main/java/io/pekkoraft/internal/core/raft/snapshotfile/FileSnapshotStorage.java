@@ -13,9 +13,11 @@ import io.pekkoraft.internal.core.raft.snapshotfile.FileAccess.OperatingSystemFi
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -159,8 +161,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
           copy,
           StandardCopyOption.REPLACE_EXISTING,
           StandardCopyOption.COPY_ATTRIBUTES);
-      try (var handle = files.reopen(copy)) {
-        handle.sync();
+      try (var channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+        channel.force(true);
       }
       files.syncDirectory(directory);
       deleteAll(other -> SnapshotFileNames.isKeptAside(other) && !other.equals(copy));

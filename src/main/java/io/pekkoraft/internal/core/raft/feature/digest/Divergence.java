@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
-import io.pekkoraft.PeerId;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
@@ -19,7 +19,11 @@ import java.util.Optional;
  * @param differentAt the index at which the states were compared
  */
 record Divergence(
-    List<StateHolder> outvoted, PeerId leader, boolean hasMajority, LogIndex equalAt, LogIndex differentAt) {
+    List<StateHolder> outvoted,
+    PeerId leader,
+    boolean hasMajority,
+    LogIndex equalAt,
+    LogIndex differentAt) {
   static Divergence of(LogEntry entry) {
     return RaftCbor.read(entry.payload(), Divergence.class);
   }

@@ -22,6 +22,7 @@ record RepairSource(StateHolder source) {
   Optional<StateQuarantine> quarantineOf(StateHolder peer, LogIndex index) {
     return source.equals(peer)
         ? Optional.empty()
-        : Optional.of(new StateQuarantine(StateQuarantine.Cause.SUPERSEDED, LogIndex.ZERO, index, false));
+        : Optional.of(
+            new StateQuarantine(StateQuarantine.Cause.SUPERSEDED, LogIndex.ZERO, index, false));
   }
 }

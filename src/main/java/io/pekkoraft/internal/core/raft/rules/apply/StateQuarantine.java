@@ -28,8 +28,9 @@ public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt, b
   public String description(String group) {
     String repair = "`pekko-raft ctl repair-state " + group + " PEER`";
     String choose =
-        (wasLeader ? " It was the leader, so clients have received results from its state." : "") + " Usually the state machine is not deterministic, or a handler was changed without raising"
-            + " StateMachine.version(). Choose the peer with the right state, and run "
+        (wasLeader ? " It was the leader, so clients have received results from its state." : "")
+            + " Usually the state machine is not deterministic, or a handler was changed without"
+            + " raising StateMachine.version(). Choose the peer with the right state, and run "
             + repair
             + " (docs/raft/troubleshooting.md#states-differ)";
     return "neither leads nor answers, because "

@@ -1,7 +1,4 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
-import io.pekkoraft.QueryHandler;
-import io.pekkoraft.admin.Explanation;
-import io.pekkoraft.Query;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Transfers.transferLeadership;
@@ -13,14 +10,16 @@ import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
+import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
@@ -78,12 +77,17 @@ class StateCheckTest {
   }
 
   @Test
-  @DisplayName("a peer with an older handler is reported and quarantined, until the group is repaired")
+  @DisplayName(
+      "a peer with an older handler is reported and quarantined, until the group is repaired")
   void olderHandlerCausesStateDivergence() throws Exception {
     var diverged = kit.<RaftEvent.StateDiverged>createTestProbe();
     var quarantined = kit.<RaftEvent.StateQuarantined>createTestProbe();
-    kit.system().eventStream().tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, diverged.getRef()));
-    kit.system().eventStream().tell(new EventStream.Subscribe<>(RaftEvent.StateQuarantined.class, quarantined.getRef()));
+    kit.system()
+        .eventStream()
+        .tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, diverged.getRef()));
+    kit.system()
+        .eventStream()
+        .tell(new EventStream.Subscribe<>(RaftEvent.StateQuarantined.class, quarantined.getRef()));
     // The first state machine is created only to check the snapshot format, and the next three
     // belong to the peers. The last peer gets the old version of the handler.
     var created = new AtomicInteger();
@@ -101,7 +105,8 @@ class StateCheckTest {
     assertThat(event.equalAt()).isLessThanOrEqualTo(event.differentAt());
     var outvoted = quarantined.receiveMessage().peer();
     assertThat(await(group.admin().explain()).get(outvoted).problems())
-        .anyMatch(it -> it.kind() == Problem.Kind.STATE_DIVERGED && it.text().contains("ctl repair-state sum"));
+        .anyMatch(it ->
+            it.kind() == Problem.Kind.STATE_DIVERGED && it.text().contains("ctl repair-state sum"));
     assertThat(await(group.read(new Total()))).isEqualTo(5);
 
     await(group.admin().repairState(outvoted, Duration.ofMinutes(1)));
