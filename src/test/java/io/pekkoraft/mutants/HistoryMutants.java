@@ -7,16 +7,38 @@ import java.util.stream.Stream;
 
 /**
  * Lists the {@link Mutant}s (deliberate mistakes that a test must detect) that cause a new release
- * to change the outcome of commands that are already in the Raft log.
+ * to change the outcome of commands that are already in the Raft log, or to use its format too
+ * early.
  */
 final class HistoryMutants {
   private static final String RULE = "own: a release does not change an acknowledged result";
   private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";
 
+  private static final String ROLLBACK = "own: only finalizing an upgrade prevents its rollback";
+  private static final String FORMAT = "internal/core/raft/feature/format/LeaderFormat.java";
+
   private HistoryMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
+        mutant(
+            "upgrade: a group is finalized although a member is old or silent",
+            ROLLBACK,
+            Scenario.ROLLING_UPGRADE,
+            edit(
+                FORMAT,
+                "status.obstacle().or(() -> whyLeftToPlacement(target))",
+                "whyLeftToPlacement(target)")),
+        mutant(
+            "upgrade: a new group considers only the data on its leader's node",
+            ROLLBACK,
+            Scenario.FORMAT_OF_NEW_GROUP,
+            edit(FORMAT, "forNewGroup(member)", "forNewGroup(state.id())")),
+        mutant(
+            "upgrade: a node of an old release joins a finalized group",
+            ROLLBACK,
+            Scenario.OLD_NEWCOMER,
+            edit(FORMAT, "orElse(version) < version", "orElse(version) < 0")),
         mutant(
             "history: a notification without a serializer fails its command",
             RULE,

@@ -13,7 +13,7 @@ const HEAD = 60; // The width of the first column, which has the peer ids, in CS
 const KINDS = {
   NO_OP: 'no-op', LEGACY_NO_OP: 'no-op', CONFIGURATION: 'configuration', OPEN_SESSION: 'opens a session', SESSION_COMMAND: 'command of a session',
   KEEP_ALIVE: 'keeps a session open', CLOSE_SESSION: 'closes a session', COMMAND: 'command', SKIP: 'skips a command',
-  TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the machine version',
+  FORMAT: 'no-op that sets the format version',
   TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the state machine version',
 };
 

@@ -116,6 +116,7 @@ class StoredFormatsTest {
   private static Path ofThisBuild;
 
   @TempDir Path directory;
+  private int formatOfRelease;
 
   /** One node of a Pekko Cluster, with all kinds of data. */
   private static final class Application implements AutoCloseable {
@@ -498,7 +499,7 @@ class StoredFormatsTest {
   @MethodSource("releases")
   @DisplayName("a node starts on the data directory of each release")
   void dataDirectory(Path release) throws Exception {
-    unzip(release);
+    unzipRelease(release);
     var marker = FormatMarker.check(directory.resolve("data"));
     Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
     assertThat(FormatMarker.check(directory.resolve("data")))
@@ -511,7 +512,7 @@ class StoredFormatsTest {
   @MethodSource("releases")
   @DisplayName("the backup of each release can be restored")
   void backup(Path release) throws Exception {
-    unzip(release);
+    unzipRelease(release);
     Shell.run("backup", "verify", "--restore", directory.resolve("backup").toString()).exits(0);
     Backups.restore(
         directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
@@ -522,7 +523,7 @@ class StoredFormatsTest {
   @MethodSource("releases")
   @DisplayName("the archive of each release can be restored")
   void archive(Path release) throws Exception {
-    unzip(release);
+    unzipRelease(release);
     Shell.run("backup", "verify", "--restore", directory.resolve("archive").toString()).exits(0);
     Shell.run(
             "backup",
@@ -535,6 +536,25 @@ class StoredFormatsTest {
     assertContent("new", 40, machines -> machines.assertRestored(3));
   }
 
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("releases")
+  @DisplayName("the data of each release is whole after its upgrade has been finalized")
+  void finalized(Path release) throws Exception {
+    unzip(release);
+    try (var app = new Application(directory, "data", "off")) {
+      await(Node.get(app.system).placement().upgrade().finalizeUpgrade());
+      await(app.sum.admin().finalizeUpgrade());
+      await(app.sum.admin().takeSnapshot(PEER, Duration.ofMinutes(1)));
+    }
+    formatOfRelease = FormatVersions.SUPPORTED.newest();
+    assertContent("data", 142, StoredMachines::assertContinued);
+  }
+
+  private void unzipRelease(Path release) throws IOException {
+    unzip(release);
+    formatOfRelease = FormatMarker.check(directory.resolve("data")).orElseThrow().version();
+  }
+
   private void assertContent(String name, long sum, ThrowingConsumer<StoredMachines> assertMachines)
       throws Exception {
     try (var app = new Application(directory, name, "off")) {
@@ -544,8 +564,8 @@ class StoredFormatsTest {
       new StoredViews(app.system).assertContent();
     }
     assertThat(FormatMarker.check(directory.resolve(name)).orElseThrow().version())
-        .as("0.3.0 must refuse what this build has written, and 0.4.0 must still accept it")
-        .isEqualTo(FormatVersions.OF_0_4_0);
+        .as("only finalizing may raise the data beyond the oldest format that this build writes")
+        .isEqualTo(FormatVersions.SUPPORTED.writtenAfter(formatOfRelease));
   }
 
   /** The kinds of data that 0.2.0 has had, too. */

@@ -8,6 +8,7 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
@@ -74,6 +75,22 @@ class SnapshotContentTest {
     assertThat(state.runtime().hasLegacyRules()).isTrue();
     assertThat(state.runtime().timers()).containsExactly(TIMER, AT_INSTANT);
     assertThat(state.runtime().version()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("a snapshot has the layout of 0.4.0 until its group is finalized")
+  void layoutFollowsFormatVersion() throws IOException {
+    assertThat(validContent()[VERSION_OFFSET]).isEqualTo((byte) 3);
+
+    var out = new ByteArrayOutputStream();
+    var finalized = RUNTIME.withFormatVersion(FormatVersions.OF_0_5_0);
+    SnapshotContent.write(
+        new CapturedState(LogPosition.ORIGIN, "x", SESSIONS, finalized), FORMAT, out);
+
+    assertThat(out.toByteArray()[VERSION_OFFSET]).isEqualTo((byte) 4);
+    var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(out.toByteArray()));
+    assertThat(state.runtime().formatVersion()).isEqualTo(FormatVersions.OF_0_5_0);
+    assertThat(state.machineState()).isEqualTo("x");
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
@@ -22,6 +23,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import io.pekkoraft.internal.core.transport.NodeMessage.CoalescedMessages;
 import io.pekkoraft.internal.core.transport.NodeMessage.PeerDelivery;
@@ -157,6 +159,25 @@ class TcpTransportTest {
   private static PeerDelivery delivery(Node from, PeerMessage message) {
     return new PeerDelivery(
         from.address.toString(), "group", P1, P2, new PeerEnvelope(GroupId.of(7), message));
+  }
+
+  @Test
+  @DisplayName("a node learns another node's format versions, and learns when they change")
+  void reportsFormats() throws Exception {
+    assertThat(n2.transport.formatsOf(n1.address)).isEmpty();
+    n1.connect(n2);
+    n2.connect(n1);
+    assertThat(n2.transport.formatsOf(n1.address))
+        .contains(NodeFormats.ofThisRelease(FormatVersions.OF_0_4_0));
+
+    n1.transport.advertise(FormatVersions.OF_0_5_0);
+    n1.transport.send(n2.address, n1.ping(-1), 0);
+    while (!n1.ping(-1).equals(n2.received.take())) {
+      // Skip the pings that were sent while connecting.
+    }
+
+    assertThat(n2.transport.formatsOf(n1.address))
+        .contains(NodeFormats.ofThisRelease(FormatVersions.OF_0_5_0));
   }
 
   @Test
