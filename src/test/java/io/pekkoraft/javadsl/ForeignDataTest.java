@@ -95,6 +95,7 @@ class ForeignDataTest {
   }
 
   private List<Path> snapshots() throws IOException {
+    stop();
     try (var files = Files.walk(directory)) {
       return files.filter(file -> file.toString().endsWith(".snapshot")).sorted().toList();
     }
@@ -111,8 +112,8 @@ class ForeignDataTest {
     assertThatThrownBy(this::spawn)
         .hasMessageContaining("journal-plugin-id = \"pekko-raft.local-journal\"");
 
-    start("data", EMBEDDED);
     assertThat(snapshots()).isEqualTo(before);
+    start("data", EMBEDDED);
     assertThat(sum()).isEqualTo(42);
   }
 

@@ -7,7 +7,6 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.core.raft.wal.ReadOnlyWal;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +28,7 @@ record EmbeddedLog(ActorSystem<?> system, String group, PeerId peer) {
   }
 
   private static boolean hasJournal(ActorSystem<?> system) {
-    return ReadOnlyWal.exists(Path.of(DataDirectory.of(system)));
+    return WalExtension.existsIn(Path.of(DataDirectory.of(system)));
   }
 
   private static PeerSettings embedded(ActorSystem<?> system) {

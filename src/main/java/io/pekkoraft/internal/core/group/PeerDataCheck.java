@@ -220,14 +220,25 @@ public final class PeerDataCheck implements PeerPersistence.Guard {
 
   private IllegalStateException refusal(String reason) {
     return new IllegalStateException(
-        "Peer %s/%s does not start with the journal %s, and has changed nothing: %s"
-            .formatted(group, peer, settings.wal().journalPluginId(), reason));
+        "Peer "
+            + group
+            + "/"
+            + peer
+            + " does not start with the journal "
+            + settings.wal().journalPluginId()
+            + ", and has changed nothing: "
+            + reason);
   }
 
   private UncheckedIOException unreadable(IOException cause) {
     return new UncheckedIOException(
-        "[%s] can't be read: %s. Check the disk. If only the file `%s` is damaged, remove it."
-            .formatted(directory, cause, MARKER),
+        "["
+            + directory
+            + "] can't be read: "
+            + cause
+            + ". Check the disk. If only the file `"
+            + MARKER
+            + "` is damaged, remove it.",
         cause);
   }
 }

@@ -178,8 +178,16 @@ public final class PeerStorage {
     var stored = new TreeSet<>(peersInEmbeddedJournal(system, group, settings));
     if (!stored.isEmpty()) {
       throw new IllegalArgumentException(
-          "The data directory [%s] holds group %s with the peers %s, but the group was spawned with %s. Spawn the stored peers, and change the members if they need other ids. To discard the data, call RaftGroup.of(system, name, peers).delete()."
-              .formatted(DataDirectory.of(system), group, stored, founders));
+          "The data directory ["
+              + DataDirectory.of(system)
+              + "] holds group "
+              + group
+              + " with the peers "
+              + stored
+              + ", but the group was spawned with "
+              + founders
+              + ". Spawn the stored peers, and change the members if they need other ids. To"
+              + " discard the data, call RaftGroup.of(system, name, peers).delete().");
     }
   }
 

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.core.common.files;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
-import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +41,8 @@ public final class DurableStorage implements Extension {
     // With Pekko's persistence test kit, the configured directory is replaced and never used.
     var isUsed = directory.equals(config.getString(DATA_DIR));
     var hasInclude =
-        config.getBoolean("pekko-raft.node.enabled") || IncludedConfigs.hasPersistence(config);
+        config.getBoolean("pekko-raft.node.enabled")
+            || config.hasPath("pekko-raft.persistence.journal.class");
     if (hasInclude && (isUsed || config.getBoolean(DataDirectory.TEMPORARY))) {
       require(config, system.address().getHost(), mountInfo());
     }

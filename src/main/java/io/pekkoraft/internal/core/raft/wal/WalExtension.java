@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.files.FileScan;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -175,6 +176,11 @@ public final class WalExtension implements Extension {
     if (extension.openFailure != null) {
       throw extension.openFailure;
     }
+  }
+
+  /** Returns true if {@code directory} contains a WAL. Does not open the WAL. */
+  public static boolean existsIn(Path directory) {
+    return LogScan.isJournal(directory);
   }
 
   /**
