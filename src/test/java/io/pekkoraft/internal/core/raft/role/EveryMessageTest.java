@@ -19,6 +19,7 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.FormatStatus;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
@@ -173,6 +174,7 @@ class EveryMessageTest {
         new SelfMessage.DiscardLog(LogIndex.ZERO),
         new ClientMessage.SkipEntry(
             LogIndex.of(1), TestInbox.<StatusReply<LogPosition>>create().getRef()),
+        new ClientMessage.Upgrade(true, TestInbox.<StatusReply<FormatStatus>>create().getRef()),
         new SelfMessage.RetryDiscovery());
   }
 
