@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.StateDigest;
+import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.DataInputStream;
@@ -141,8 +142,9 @@ public interface SnapshotFormat<State> {
         var serializerId = data.readInt();
         var manifest = data.readUTF();
         var result =
-            CborValueSerializer.of(serialization)
-                .deserialize(data.readAllBytes(), serializerId, manifest);
+            MissingTypeIds.readAsDefault(() ->
+                CborValueSerializer.of(serialization)
+                    .deserialize(data.readAllBytes(), serializerId, manifest));
         if (result.isFailure()) {
           var reason = result.failed().get();
           throw new IOException(
