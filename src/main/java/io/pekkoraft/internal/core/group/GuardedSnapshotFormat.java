@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.digest.StateDigest;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
@@ -85,6 +86,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
 
   @Override
   public OptionalLong digest(State frozen, long maxSize) throws IOException {
+    StateDigest.computedBy(format.getClass());
     return call(() -> format.digest(frozen, maxSize));
   }
 

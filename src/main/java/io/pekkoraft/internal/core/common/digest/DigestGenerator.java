@@ -1,303 +1,273 @@
 package io.pekkoraft.internal.core.common.digest;
 
-import com.fasterxml.jackson.core.Base64Variant;
-import com.fasterxml.jackson.core.SerializableString;
-import com.fasterxml.jackson.core.base.GeneratorBase;
+import static io.pekkoraft.internal.core.common.util.ScalarHash.EMPTY;
+import static io.pekkoraft.internal.core.common.util.ScalarHash.combine;
+
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import io.pekkoraft.internal.core.common.digest.ClassLayout.Kind;
+import io.pekkoraft.internal.core.common.digest.ClassLayout.Part;
+import io.pekkoraft.internal.core.common.util.ScalarHash;
 import java.io.IOException;
-import java.io.InputStream;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.lang.reflect.Array;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.apache.pekko.actor.ActorRef;
+import org.jspecify.annotations.Nullable;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * A Jackson generator that computes a digest of the written values instead of producing output.
- * {@link StateDigest} uses it so that Raft peers can compare their states.
+ * Computes the digest of one state by following the fields of its objects (see {@link
+ * ClassLayout}).
  *
- * <p>The digest does not depend on the order of an array's elements or an object's fields, because
- * Jackson writes sets as arrays and maps as objects, and equal sets or maps may iterate in
- * different orders. As a consequence, two lists that differ only in their order also have equal
- * digests.
+ * <p>The order of elements counts only where the <em>declared</em> type is a list, a deque or an
+ * array. The class at run time is no guide: a {@code HashSet} in a field of type {@code Collection}
+ * is read from a snapshot as an {@code ArrayList}, and {@code Set.of} as a {@code LinkedHashSet}.
  *
- * <p>A field of a bean or a record that is null, false, zero or empty is treated as absent. The
- * reason is a rolling upgrade in which the new version of a class adds a field. As long as that
- * field has such a default value, the upgraded peers compute the same digest as the old peers,
- * which lack the field.
+ * <p>Null, false, zero and empty values have the same digest. After a release has added a field,
+ * one peer may have read null from an older snapshot where another has stored an empty list.
  */
-final class DigestGenerator extends GeneratorBase {
-  /** The multiplier of the FNV-1a hash. */
-  static final long FNV_PRIME = 0x100000001B3L;
+final class DigestGenerator {
+  private static final JavaType UNKNOWN = TypeFactory.unknownType();
 
-  // These constants are arbitrary seeds, which give different hashes to different kinds of values.
-  private static final long ARRAY = 0x632BE59BD9B4E019L;
-  private static final long OBJECT = 0x9E3779B97F4A7C15L;
-  private static final long TEXT = 0xD1B54A32D192ED03L;
-  private static final long BINARY = 0x8CB92BA72F3D8DD7L;
+  /** How many objects with an object id are followed in a row. The limit ends cycles. */
+  private static final int MAX_ID_DEPTH = 2;
 
-  /** The hash of null, false, zero and empty values. */
-  private static final long EMPTY_HASH = mix(0);
+  private static final ClassValue<Boolean> IS_SEQUENCE =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return type.isArray()
+              || List.class.isAssignableFrom(type)
+              || Deque.class.isAssignableFrom(type)
+              || scala.collection.Seq.class.isAssignableFrom(type)
+              || type.getName().matches("org\\.pcollections\\.\\w*PQueue");
+        }
+      };
 
-  /**
-   * {@code sums}, {@code nameHashes} and {@code isBean} are stacks with one element for each open
-   * array or object. For that array or object, {@code sums} holds the sum of the hashes of its
-   * elements or fields, {@code nameHashes} the hash of the current field's name, and {@code isBean}
-   * whether it is a bean or a record.
-   */
-  private long[] sums = new long[8];
+  private final ObjectMapper mapper;
+  private final StateSchema schema;
+  private final Map<Class<?>, ClassLayout> undeclared = new IdentityHashMap<>();
+  private final long maxSize;
+  private long size;
+  private int idDepth;
 
-  private long[] nameHashes = new long[8];
-  private boolean[] isBean = new boolean[8];
-  private int depth;
-  private long remainingBytes;
+  /** The fields that were digested, inner ones first; null if they are not recorded. */
+  private @Nullable List<DigestedField> fields;
+
+  private record DigestedField(Object owner, Part part, int idDepth, long digest) {}
 
   /** Thrown when the content to be digested exceeds the maximum size. */
   static final class TooLargeException extends IOException {}
 
-  // Use the deprecated constructor of the superclass, because Jackson 2.14 does not have its
-  // replacement.
-  @SuppressWarnings("deprecation")
-  DigestGenerator(long maxSize) {
-    super(0, null);
-    remainingBytes = maxSize;
+  /**
+   * Creates a generator for one state.
+   *
+   * @param maxSize the maximum size of the state, roughly in bytes of its serialized form
+   * @param recordsFields whether {@link #changedField} will be called
+   */
+  DigestGenerator(ObjectMapper mapper, StateSchema schema, long maxSize, boolean recordsFields) {
+    this.mapper = mapper;
+    this.schema = schema;
+    this.maxSize = maxSize;
+    this.fields = recordsFields ? new ArrayList<>() : null;
   }
 
-  long digest() {
-    return sums[0];
-  }
-
-  /** Scrambles the bits of a value with the finalizer of the SplitMix64 random number generator. */
+  /** Scrambles the bits of a value. */
   static long mix(long value) {
-    var z = value + 0x9E3779B97F4A7C15L;
-    z = (z ^ z >>> 30) * 0xBF58476D1CE4E5B9L;
-    z = (z ^ z >>> 27) * 0x94D049BB133111EBL;
-    return z ^ z >>> 31;
+    return combine(0, value);
   }
 
-  private void addValue(long hash, int size) throws IOException {
-    remainingBytes -= size;
-    if (remainingBytes < 0) {
+  StateSchema schema() {
+    return schema;
+  }
+
+  /** Returns the size of the content that has been digested. */
+  long size() {
+    return size;
+  }
+
+  /** Returns the classes that the state holds although the schema does not declare them. */
+  List<ClassLayout> undeclared() {
+    return undeclared.values().stream().filter(layout -> layout.nameHash() != 0).toList();
+  }
+
+  /** Returns the innermost field whose content has changed since it was digested. */
+  Optional<String> changedField() throws IOException {
+    for (var field : fields == null ? List.<DigestedField>of() : fields) {
+      var again = new DigestGenerator(mapper, schema, Long.MAX_VALUE, false);
+      again.idDepth = field.idDepth();
+      var part = field.part();
+      if (again.digest(part.valueIn(field.owner()), part.type()) != field.digest()) {
+        return Optional.of(part.name());
+      }
+    }
+    return Optional.empty();
+  }
+
+  long digest(@Nullable Object value, JavaType declared) throws IOException {
+    count(value instanceof String text ? text.length() + 1 : 4);
+    if (value == null) {
+      return EMPTY;
+    }
+    if (ScalarHash.isScalar(value.getClass())) {
+      if (value instanceof Enum<?> constant) {
+        layoutOf(constant.getDeclaringClass()); // A release may rename a constant.
+      }
+      return ScalarHash.of(value);
+    }
+    return switch (value) {
+      case byte[] bytes -> {
+        count(bytes.length);
+        yield ScalarHash.ofBytes(bytes);
+      }
+      case Map<?, ?> map -> ofEntries(map.entrySet(), declared);
+      case Collection<?> elements -> ofElements(elements, declared);
+      case Record record -> ofObject(record, declared);
+      case Optional<?> optional -> digest(optional.orElse(null), contentOf(declared));
+      case scala.Option<?> option ->
+          digest(option.isEmpty() ? null : option.get(), contentOf(declared));
+      case scala.collection.Map<?, ?> map ->
+          ofEntries(CollectionConverters.asJava(map).entrySet(), declared);
+      case scala.collection.Iterable<?> elements ->
+          ofElements(CollectionConverters.asJava(elements), declared);
+      // The address is omitted, because it is absent on the node that runs the actor.
+      case ActorRef actor -> ScalarHash.ofText(actor.path().toStringWithoutAddress());
+      case org.apache.pekko.actor.typed.ActorRef<?> actor ->
+          ScalarHash.ofText(actor.path().toStringWithoutAddress());
+      case JsonNode node -> ofJson(node);
+      default ->
+          value.getClass().isArray()
+              ? ofElements(elementsOfArray(value), declared)
+              : ofObject(value, declared);
+    };
+  }
+
+  private void count(int bytes) throws TooLargeException {
+    size += bytes;
+    if (size > maxSize) {
       throw new TooLargeException();
     }
-    if (!isBean[depth] || hash != EMPTY_HASH) {
-      sums[depth] += mix(nameHashes[depth] ^ hash);
+  }
+
+  private static JavaType contentOf(JavaType declared) {
+    return declared.getContentType() == null ? UNKNOWN : declared.getContentType();
+  }
+
+  private long ofElements(Iterable<?> elements, JavaType declared) throws IOException {
+    var isOrdered = IS_SEQUENCE.get(declared.getRawClass());
+    var content = contentOf(declared);
+    var digest = EMPTY;
+    for (var element : elements) {
+      var next = digest(element, content);
+      digest = isOrdered ? combine(digest, next) : digest + mix(next);
     }
+    return digest;
   }
 
-  private void push() {
-    if (++depth == sums.length) {
-      sums = Arrays.copyOf(sums, 2 * depth);
-      nameHashes = Arrays.copyOf(nameHashes, 2 * depth);
-      isBean = Arrays.copyOf(isBean, 2 * depth);
-    }
-    sums[depth] = 0;
-    nameHashes[depth] = 0;
-    isBean[depth] = false;
-  }
-
-  private void pop(long kind) throws IOException {
-    var sum = sums[depth--];
-    addValue(sum == 0 ? EMPTY_HASH : mix(kind ^ sum), 1);
-  }
-
-  @Override
-  public void writeStartArray() {
-    push();
-    _writeContext = _writeContext.createChildArrayContext();
-  }
-
-  @Override
-  public void writeEndArray() throws IOException {
-    _writeContext = _writeContext.getParent();
-    pop(ARRAY);
-  }
-
-  @Override
-  public void writeStartObject() {
-    push();
-    _writeContext = _writeContext.createChildObjectContext();
-  }
-
-  @Override
-  public void writeStartObject(Object forValue) {
-    writeStartObject();
-    isBean[depth] = forValue != null && !(forValue instanceof Map);
-    assignCurrentValue(forValue);
-  }
-
-  @Override
-  public void writeStartObject(Object forValue, int size) {
-    writeStartObject(forValue);
-  }
-
-  @Override
-  public void writeEndObject() throws IOException {
-    _writeContext = _writeContext.getParent();
-    pop(OBJECT);
-  }
-
-  @Override
-  public void writeFieldName(String name) throws IOException {
-    _writeContext.writeFieldName(name);
-    remainingBytes -= name.length();
-    nameHashes[depth] = hashOf(name);
-  }
-
-  private static long hashOf(String text) {
-    var hash = TEXT;
-    for (var i = 0; i < text.length(); i++) {
-      hash = (hash ^ text.charAt(i)) * FNV_PRIME;
-    }
-    return mix(hash);
-  }
-
-  @Override
-  public void writeString(String text) throws IOException {
-    if (text == null) {
-      writeNull();
-    } else {
-      addValue(text.isEmpty() ? EMPTY_HASH : hashOf(text), text.length() + 1);
-    }
-  }
-
-  @Override
-  public void writeString(char[] buffer, int offset, int length) throws IOException {
-    writeString(new String(buffer, offset, length));
-  }
-
-  @Override
-  public void writeRawUTF8String(byte[] buffer, int offset, int length) throws IOException {
-    writeUTF8String(buffer, offset, length);
-  }
-
-  @Override
-  public void writeUTF8String(byte[] buffer, int offset, int length) throws IOException {
-    writeString(new String(buffer, offset, length, StandardCharsets.UTF_8));
-  }
-
-  @Override
-  public void writeRawValue(String text) throws IOException {
-    writeString(text);
-  }
-
-  @Override
-  public void writeRawValue(String text, int offset, int length) throws IOException {
-    writeString(text.substring(offset, offset + length));
-  }
-
-  @Override
-  public void writeRawValue(char[] text, int offset, int length) throws IOException {
-    writeString(text, offset, length);
-  }
-
-  @Override
-  public void writeRawValue(SerializableString text) throws IOException {
-    writeString(text.getValue());
-  }
-
-  @Override
-  public void writeRaw(String text) throws IOException {
-    writeString(text);
-  }
-
-  @Override
-  public void writeRaw(String text, int offset, int length) throws IOException {
-    writeString(text.substring(offset, offset + length));
-  }
-
-  @Override
-  public void writeRaw(char[] text, int offset, int length) throws IOException {
-    writeString(text, offset, length);
-  }
-
-  @Override
-  public void writeRaw(char character) throws IOException {
-    writeString(String.valueOf(character));
-  }
-
-  @Override
-  public void writeBinary(Base64Variant variant, byte[] data, int offset, int length)
+  private long ofEntries(Iterable<? extends Map.Entry<?, ?>> entries, JavaType declared)
       throws IOException {
-    var hash = BINARY;
-    for (var i = offset; i < offset + length; i++) {
-      hash = (hash ^ data[i]) * FNV_PRIME;
+    var keys = declared.getKeyType() == null ? UNKNOWN : declared.getKeyType();
+    var values = contentOf(declared);
+    var digest = EMPTY;
+    for (var entry : entries) {
+      digest += combine(digest(entry.getKey(), keys), digest(entry.getValue(), values));
     }
-    addValue(length == 0 ? EMPTY_HASH : mix(hash), length + 1);
+    return digest;
   }
 
-  @Override
-  public int writeBinary(Base64Variant variant, InputStream data, int length) throws IOException {
-    var bytes = length < 0 ? data.readAllBytes() : data.readNBytes(length);
-    writeBinary(variant, bytes, 0, bytes.length);
-    return bytes.length;
+  private static List<Object> elementsOfArray(Object array) {
+    return new AbstractList<>() {
+      @Override
+      public Object get(int index) {
+        return Array.get(array, index);
+      }
+
+      @Override
+      public int size() {
+        return Array.getLength(array);
+      }
+    };
   }
 
-  @Override
-  public void writeNumber(int number) throws IOException {
-    addValue(mix(number), 4);
-  }
-
-  @Override
-  public void writeNumber(long number) throws IOException {
-    addValue(mix(number), 8);
-  }
-
-  /**
-   * Adds a floating-point number to the digest. A whole number such as 1.0 has the same digest as
-   * the integer 1, because a number in a field of type {@code Object} or {@code Number} may change
-   * its Java type when it is serialized and deserialized.
-   */
-  @Override
-  public void writeNumber(double number) throws IOException {
-    addValue(mix(number == (long) number ? (long) number : Double.doubleToLongBits(number)), 8);
-  }
-
-  @Override
-  public void writeNumber(float number) throws IOException {
-    writeNumber((double) number);
-  }
-
-  @Override
-  public void writeNumber(BigInteger number) throws IOException {
-    if (number == null) {
-      writeNull();
-    } else if (number.bitLength() < Long.SIZE) {
-      writeNumber(number.longValue());
-    } else {
-      addValue(hashOf(number.toString()), number.bitLength() / Byte.SIZE);
+  private long ofJson(JsonNode node) throws IOException {
+    if (node.isObject()) {
+      var digest = EMPTY;
+      for (var names = node.fieldNames(); names.hasNext(); ) {
+        var name = names.next();
+        digest += combine(digest(name, UNKNOWN), digest(node.get(name), UNKNOWN));
+      }
+      return digest;
     }
-  }
-
-  @Override
-  public void writeNumber(BigDecimal number) throws IOException {
-    if (number == null) {
-      writeNull();
-    } else {
-      writeNumber(number.doubleValue());
+    if (node.isArray()) {
+      return ofElements(node, UNKNOWN);
     }
+    return node.isNull() || node.isPojo()
+        ? EMPTY
+        : digest(node.isNumber() ? node.numberValue() : node.asText(), UNKNOWN);
   }
 
-  @Override
-  public void writeNumber(String number) throws IOException {
-    writeNumber(new BigDecimal(number));
+  private ClassLayout layoutOf(Class<?> type) {
+    var layout = schema.declaredLayoutOf(type);
+    return layout != null
+        ? layout
+        : undeclared.computeIfAbsent(type, _ -> schema.undeclaredLayoutOf(type, mapper));
   }
 
-  @Override
-  public void writeBoolean(boolean state) throws IOException {
-    addValue(mix(state ? 1 : 0), 1);
+  private long ofObject(Object value, JavaType declared) throws IOException {
+    var layout = layoutOf(value.getClass());
+    var content =
+        switch (layout.kind()) {
+          case FIELDS, FIELDS_WITH_ID -> ofFields(value, layout);
+          case SERIALIZED -> ofJson(mapper.valueToTree(value));
+          case UNKNOWN -> ofUnknown(value);
+        };
+    return declared.hasRawClass(value.getClass()) || layout.nameHash() == 0
+        ? content
+        : combine(layout.nameHash(), content);
   }
 
-  @Override
-  public void writeNull() throws IOException {
-    addValue(EMPTY_HASH, 1);
+  private long ofFields(Object value, ClassLayout layout) throws IOException {
+    var ids = layout.kind() == Kind.FIELDS_WITH_ID ? 1 : 0;
+    if (idDepth + ids > MAX_ID_DEPTH) {
+      return EMPTY;
+    }
+    idDepth += ids;
+    var digest = EMPTY;
+    for (var part : layout.parts()) {
+      count(part.field().getName().length());
+      var next = digest(part.valueIn(value), part.type());
+      digest += next == EMPTY ? 0 : combine(part.nameHash(), next);
+      if (fields != null) {
+        fields.add(new DigestedField(value, part, idDepth, next));
+      }
+    }
+    idDepth -= ids;
+    return digest;
   }
 
-  @Override
-  public void flush() {}
-
-  @Override
-  protected void _releaseBuffers() {}
-
-  @Override
-  protected void _verifyValueWrite(String what) {}
+  /** Digests tuples and the collections of other libraries. Anything else is not compared. */
+  private long ofUnknown(Object value) throws IOException {
+    var isOfPlatform = ClassLayout.isOfPlatform(value.getClass());
+    return switch (value) {
+      case Map.Entry<?, ?> entry -> ofEntries(List.of(entry), UNKNOWN);
+      case scala.Product product when isOfPlatform -> {
+        var digest = ScalarHash.ofText(product.productPrefix());
+        for (var i = 0; i < product.productArity(); i++) {
+          digest = combine(digest, digest(product.productElement(i), UNKNOWN));
+        }
+        yield digest;
+      }
+      case Iterable<?> elements when !isOfPlatform -> ofElements(elements, UNKNOWN);
+      default -> EMPTY;
+    };
+  }
 }

@@ -1,14 +1,24 @@
 package io.pekkoraft.internal.core.common.digest;
 
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.pekkoraft.internal.core.common.jackson.DeclaredType;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
+import io.pekkoraft.internal.core.common.util.ScalarHash;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serializers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes a 64-bit digest of the state of a state machine. Raft peers compare their digests to
@@ -22,11 +32,23 @@ import org.apache.pekko.serialization.Serialization;
  * hash the bytes, and therefore requires that equal states produce identical bytes.
  */
 public final class StateDigest {
-  /** Types that an unconfigured {@link ObjectMapper} can write. */
+  /** The types that have a digest although Pekko does not serialize them with Jackson. */
   private static final Set<Class<?>> SIMPLE_TYPES =
-      Set.of(String.class, Boolean.class, Long.class, Integer.class);
+      Set.of(String.class, Boolean.class, Long.class, Integer.class, byte[].class);
 
-  private static final ObjectMapper DEFAULT_MAPPER = new ObjectMapper();
+  /**
+   * The keys of a fingerprint's shapes that stand for no single class: the schema, and the sum of
+   * the undeclared classes if there are too many to list.
+   */
+  private static final long SCHEMA = 0;
+
+  private static final long ALL_UNDECLARED = 1;
+
+  /**
+   * Receives what {@code SnapshotFormat.digest} cannot return. A scoped value also reaches through
+   * an application's format that delegates to one of the library's formats.
+   */
+  private static final ScopedValue<Details> DETAILS = ScopedValue.newInstance();
 
   private StateDigest() {}
 
@@ -36,45 +58,105 @@ public final class StateDigest {
     OptionalLong digest(S state) throws IOException;
   }
 
+  /** Describes how the digest of one state was computed. */
+  static final class Details {
+    private final boolean recordsFields;
+    private final List<DigestGenerator> generators = new ArrayList<>();
+    private long migrations;
+    private @Nullable Class<?> format;
+
+    Details(boolean recordsFields) {
+      this.recordsFields = recordsFields;
+    }
+
+    <S> OptionalLong collect(S state, Digester<S> digester) throws IOException {
+      return ScopedValue.where(DETAILS, this).call(() -> digester.digest(state));
+    }
+
+    List<DigestGenerator> generators() {
+      return generators;
+    }
+
+    private Map<Long, Long> shapes(Object state) {
+      if (generators.isEmpty()) {
+        // The application has computed the digest. A release may change the result by changing the
+        // state's classes or the format's code.
+        var code = format == null ? 0 : ClassLayout.codeOf(format);
+        var type = typeOf(state, TypeFactory.defaultInstance());
+        return Map.of(SCHEMA, ScalarHash.combine(code, StateSchema.of(type, null).shape()));
+      }
+      var shapes = new TreeMap<Long, Long>();
+      var schemas = migrations;
+      for (var generator : generators) {
+        schemas += generator.schema().shape();
+        generator.undeclared().forEach(layout -> shapes.put(layout.nameHash(), layout.shape()));
+      }
+      if (shapes.size() >= StateFingerprint.MAX_SHAPES) {
+        return Map.of(
+            SCHEMA, schemas, ALL_UNDECLARED, shapes.values().stream().reduce(0L, Long::sum));
+      }
+      shapes.put(SCHEMA, schemas);
+      return shapes;
+    }
+  }
+
   /** Returns the fingerprint of a state, or empty if {@code digester} returns no digest. */
   public static <S> Optional<StateFingerprint> fingerprint(S state, Digester<S> digester)
       throws IOException {
-    return digester.digest(state).stream().mapToObj(StateFingerprint::of).findAny();
+    var details = new Details(false);
+    return details.collect(state, digester).stream()
+        .mapToObj(digest -> new StateFingerprint(digest, details.shapes(state)))
+        .findAny();
+  }
+
+  /** Tells an enclosing call of {@link #fingerprint} which snapshot format computes the digest. */
+  public static void computedBy(Class<?> format) {
+    if (DETAILS.isBound()) {
+      DETAILS.get().format = format;
+    }
   }
 
   /**
    * Computes the digest of a state that has a Jackson serializer, or is a {@code byte[]}, {@code
    * String}, {@code Boolean}, {@code Long} or {@code Integer}. Other states have no digest, because
-   * their serialized bytes may depend on the iteration order of sets and maps.
+   * it is unknown which of their fields are stored.
    *
    * @param maxSize the maximum size of the content to digest, in bytes
    * @return the digest, or empty if the state has no digest or is larger than {@code maxSize} bytes
-   * @throws IOException if the state cannot be serialized
+   * @throws IOException if the state cannot be read
    */
   public static OptionalLong of(Serialization serialization, Object state, long maxSize)
       throws IOException {
-    var generator = new DigestGenerator(maxSize);
-    try {
-      if (state instanceof byte[] bytes) {
-        generator.writeBinary(bytes);
-      } else if (SIMPLE_TYPES.contains(state.getClass())) {
-        DEFAULT_MAPPER.writeValue(generator, state);
-      } else {
-        var mapper = JacksonSerializers.mapperOf(serialization.findSerializerFor(state));
-        if (mapper.isEmpty()) {
-          return OptionalLong.empty();
-        }
-        JacksonSerializers.withActorRefs(
-            serialization.system(),
-            () -> {
-              mapper.get().writeValue(generator, state);
-              return null;
-            });
-      }
-    } catch (DigestGenerator.TooLargeException e) {
+    var isSimple = SIMPLE_TYPES.contains(state.getClass());
+    var serializer =
+        isSimple ? CborValueSerializer.of(serialization) : serialization.findSerializerFor(state);
+    var mapper = JacksonSerializers.mapperOf(serializer);
+    if (mapper.isEmpty()) {
       return OptionalLong.empty();
     }
-    return OptionalLong.of(generator.digest());
+    if (!isSimple && DETAILS.isBound()) {
+      // A Jackson migration may convert the values without changing any declaration. The manifest
+      // ends with the migration's version.
+      var manifest = Serializers.manifestFor(serializer, state);
+      DETAILS.get().migrations += ScalarHash.ofText(manifest.substring(versionIn(manifest)));
+    }
+    var type = typeOf(state, mapper.get().getTypeFactory());
+    return of(mapper.get(), type, TypeFactory.unknownType(), state, maxSize);
+  }
+
+  private static int versionIn(String manifest) {
+    return manifest.contains("#") ? manifest.indexOf('#') : manifest.length();
+  }
+
+  /** Returns the class of a state, unless it is a collection, whose class varies between peers. */
+  private static JavaType typeOf(Object state, TypeFactory types) {
+    var isCollection =
+        state instanceof Map
+            || state instanceof Iterable
+            || state instanceof scala.collection.Iterable;
+    return state.getClass().isHidden() || isCollection && !(state instanceof Record)
+        ? TypeFactory.unknownType()
+        : types.constructType(state.getClass());
   }
 
   /**
@@ -85,14 +167,19 @@ public final class StateDigest {
   public static OptionalLong of(
       Serialization serialization, DeclaredType type, Object state, long maxSize)
       throws IOException {
-    var generator = new DigestGenerator(maxSize);
+    var mapper = CborValueSerializer.of(serialization).objectMapper();
+    return of(mapper, type.javaType(), type.javaType(), state, maxSize);
+  }
+
+  private static OptionalLong of(
+      ObjectMapper mapper, JavaType root, JavaType declared, Object state, long maxSize)
+      throws IOException {
+    var details = DETAILS.isBound() ? DETAILS.get() : new Details(false);
+    var generator =
+        new DigestGenerator(mapper, StateSchema.of(root, mapper), maxSize, details.recordsFields);
+    details.generators.add(generator);
     try {
-      return JacksonSerializers.withActorRefs(
-          serialization.system(),
-          () -> {
-            type.write(state, generator);
-            return OptionalLong.of(generator.digest());
-          });
+      return OptionalLong.of(generator.digest(state, declared));
     } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();
     }
@@ -122,10 +209,8 @@ public final class StateDigest {
 
   /** Computes the FNV-1a hash of the written bytes. */
   private static final class DigestStream extends OutputStream {
-    private static final long FNV_OFFSET_BASIS = 0xCBF29CE484222325L;
-
     private long remainingBytes;
-    private long hash = FNV_OFFSET_BASIS;
+    private long hash = ScalarHash.FNV_OFFSET_BASIS;
 
     private DigestStream(long maxSize) {
       remainingBytes = maxSize;
@@ -136,7 +221,7 @@ public final class StateDigest {
       if (--remainingBytes < 0) {
         throw new DigestGenerator.TooLargeException();
       }
-      hash = (hash ^ value & 0xFF) * DigestGenerator.FNV_PRIME;
+      hash = (hash ^ value & 0xFF) * ScalarHash.FNV_PRIME;
     }
   }
 }

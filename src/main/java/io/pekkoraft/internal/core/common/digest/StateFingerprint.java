@@ -1,11 +1,6 @@
 package io.pekkoraft.internal.core.common.digest;
 
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * The digest of a state, and a description of the classes from which the digest was computed. Two
@@ -49,33 +44,5 @@ public record StateFingerprint(long digest, Map<Long, Long> shapes) {
   /** Returns a fingerprint that also covers a part of the state with the given digest. */
   public StateFingerprint plus(long otherDigest) {
     return new StateFingerprint(digest + otherDigest, shapes);
-  }
-
-  /** Writes 9 bytes, and 16 bytes for each shape. Equal fingerprints have equal bytes. */
-  public void write(DataOutput out) throws IOException {
-    out.writeLong(digest);
-    out.writeByte(shapes.size());
-    for (Map.Entry<Long, Long> shape : new TreeMap<>(shapes).entrySet()) {
-      out.writeLong(shape.getKey());
-      out.writeLong(shape.getValue());
-    }
-  }
-
-  /**
-   * Reads what {@link #write} has written.
-   *
-   * @throws IOException if the bytes are not a fingerprint
-   */
-  public static StateFingerprint read(DataInput in) throws IOException {
-    long digest = in.readLong();
-    int count = in.readUnsignedByte();
-    if (count > MAX_SHAPES) {
-      throw new IOException("A fingerprint has too many shapes: " + count);
-    }
-    var shapes = new HashMap<Long, Long>();
-    for (int i = 0; i < count; i++) {
-      shapes.put(in.readLong(), in.readLong());
-    }
-    return new StateFingerprint(digest, shapes);
   }
 }

@@ -38,16 +38,6 @@ class StateDigestTest {
 
   record Item(String name, BigDecimal price) {}
 
-  /** {@link Account} in a newer version of the application, with two additional fields. */
-  record NewAccount(
-      long balance,
-      String owner,
-      Set<String> tags,
-      Map<String, List<Item>> items,
-      boolean closed,
-      String note)
-      implements CborSerializable {}
-
   private OptionalLong digest(Object state) {
     try {
       return StateDigest.of(serialization, state, MIB);
@@ -99,12 +89,10 @@ class StateDigestTest {
   }
 
   @Test
-  @DisplayName("a new field with a default value does not change the digest")
+  @DisplayName("a field that an older snapshot lacks has the same digest as an empty field")
   void newField() {
-    var before = digest(new Account(5, "a", set("x"), items("k")));
-    assertThat(digest(new NewAccount(5, "a", set("x"), items("k"), false, null))).isEqualTo(before);
-    assertThat(digest(new NewAccount(5, "a", set("x"), items("k"), true, null)))
-        .isNotEqualTo(before);
+    assertThat(digest(new Account(0, null, null, null)))
+        .isEqualTo(digest(new Account(0, "", set(), items())));
   }
 
   @Test
