@@ -312,7 +312,7 @@ public final class TimerScenarios {
   public static void failingCommand(long seed) {
     run(
         seed,
-        "",
+        "snapshots { min-entries = 1, max-entries = 1, keep-size = 0 }",
         cluster -> {
           cluster.replicate(new Start("billing-run", 10, 0, 0), 3);
           cluster.runFor(Duration.ofSeconds(1));
@@ -330,16 +330,25 @@ public final class TimerScenarios {
           var second = cluster.awaitLeader();
           assertThat(LeaderActorScenarios.problems(cluster, second, Problem.Kind.TIMER_FAILED))
               .hasSize(1);
-          cluster.skewWallClock(second, Duration.ofHours(25));
-          assertThat(LeaderActorScenarios.problems(cluster, second, Problem.Kind.TIMER_FAILED))
-              .as("after a day")
-              .isEmpty();
-          cluster.skewWallClock(second, Duration.ZERO);
 
-          cluster.replicate(new Start("billing-run", 10, 1, 0), 2);
+          cluster.start(first);
+          cluster.replicate(new Start("report", 10, 0, 0), 3);
           cluster.runFor(Duration.ofSeconds(1));
-          assertThat(LeaderActorScenarios.problems(cluster, second, Problem.Kind.TIMER_FAILED))
-              .as("after a success")
+          cluster.peers().forEach(cluster::crash);
+          cluster.peers().forEach(cluster::start);
+          var third = cluster.awaitLeader();
+          cluster.runFor(Duration.ofSeconds(1));
+          cluster.skewWallClock(third, Duration.ofHours(25));
+          assertThat(LeaderActorScenarios.problems(cluster, third, Problem.Kind.TIMER_FAILED))
+              .as("a day after a restart from snapshots")
+              .hasSize(2);
+          cluster.skewWallClock(third, Duration.ZERO);
+
+          cluster.replicate(new Start("billing-run", 10, 1, 0), 3);
+          cluster.replicate(new Alarms.Cancel("report", 0), 3);
+          cluster.runFor(Duration.ofSeconds(1));
+          assertThat(LeaderActorScenarios.problems(cluster, third, Problem.Kind.TIMER_FAILED))
+              .as("after the timers were started again or canceled")
               .isEmpty();
         });
   }

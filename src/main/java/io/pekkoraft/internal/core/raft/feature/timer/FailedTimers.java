@@ -10,6 +10,7 @@ import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
+import io.pekkoraft.internal.core.raft.rules.time.TimerFailures;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,6 +70,12 @@ public final class FailedTimers implements PeerFeature {
     return failures.entrySet().stream()
         .filter(it -> context.wallMillis() - it.getValue().wallMillis() < REPORTED_FOR.toMillis())
         .map(it -> problemOf(it.getKey(), it.getValue()))
+        .toList();
+  }
+
+  public static List<Problem> problemsOf(TimerFailures failures) {
+    return failures.all().stream()
+        .map(it -> problemOf(it.name(), new Failure(it.index(), it.wallMillis(), it.reason())))
         .toList();
   }
 

@@ -44,19 +44,26 @@ public final class TimerTable implements Iterable<Timer> {
           new TreeMap<>(ordering(Comparator.<String>naturalOrder())),
           new TreeMap<>(ordering(FIRING_ORDER)),
           0,
-          0);
+          0,
+          TimerFailures.NONE);
 
   private final TreeMap<String, Timer> byName;
   private final TreeMap<Timer, Timer> byDeadline;
   private final long bytes;
   private final long digest;
+  private final TimerFailures failures;
 
   private TimerTable(
-      TreeMap<String, Timer> byName, TreeMap<Timer, Timer> byDeadline, long bytes, long digest) {
+      TreeMap<String, Timer> byName,
+      TreeMap<Timer, Timer> byDeadline,
+      long bytes,
+      long digest,
+      TimerFailures failures) {
     this.byName = byName;
     this.byDeadline = byDeadline;
     this.bytes = bytes;
     this.digest = digest;
+    this.failures = failures;
   }
 
   private static <T> Ordering<T> ordering(Comparator<T> comparator) {
@@ -73,10 +80,11 @@ public final class TimerTable implements Iterable<Timer> {
         rest.byName.updated(timer.name(), timer),
         rest.byDeadline.updated(timer, timer),
         rest.bytes + timer.size(),
-        rest.digest + timer.digest());
+        rest.digest + timer.digest(),
+        rest.failures);
   }
 
-  /** Returns a table without the timer of the given name, or this table if it has no such timer. */
+  /** Returns a table without the pending or failed timer of the given name. */
   public TimerTable without(String name) {
     return named(name)
         .map(timer ->
@@ -84,8 +92,23 @@ public final class TimerTable implements Iterable<Timer> {
                 byName.removed(name),
                 byDeadline.removed(timer),
                 bytes - timer.size(),
-                digest - timer.digest()))
-        .orElse(this);
+                digest - timer.digest(),
+                failures))
+        .orElseGet(() -> with(failures.without(name)));
+  }
+
+  /** Returns a table that also records the failure of a timer that is no longer pending. */
+  public TimerTable withFailure(TimerFailures.Failure failure) {
+    return with(failures.with(failure));
+  }
+
+  private TimerTable with(TimerFailures changed) {
+    return changed == failures ? this : new TimerTable(byName, byDeadline, bytes, digest, changed);
+  }
+
+  /** Returns the failed timers. They do not count toward the size or the digest of the table. */
+  public TimerFailures failures() {
+    return failures;
   }
 
   private Optional<Timer> named(String name) {
