@@ -5,6 +5,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.session.SessionEntry;
 import io.pekkoraft.protocol.SerialNumber;
@@ -75,7 +76,8 @@ final class AppliedOracle {
     logs.recordCommitted(new LogPosition(term, index));
     var first = applied.putIfAbsent(index, new Applied(peer, command, term));
     violations.require(
-        first == null || (first.command().equals(command) && first.term().equals(term)),
+        first == null
+            || (ContentEquality.areEqual(first.command(), command) && first.term().equals(term)),
         "State Machine Safety (§5.4.3): %s applies %s at %s, but the first peer applied %s",
         peer,
         command,
@@ -148,7 +150,7 @@ final class AppliedOracle {
   void wroteSnapshot(PeerId peer, CommandHistory history) {
     var other = histories.putIfAbsent(history.lastIndex(), history);
     violations.require(
-        other == null || other.commands().equals(history.commands()),
+        other == null || ContentEquality.areEqual(other.commands(), history.commands()),
         "State Machine Safety (§5.4.3): %s has a snapshot of other commands up to %s",
         peer,
         history.lastIndex());

@@ -16,6 +16,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.protocol.ClientMessage.Explain;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.RaftMessage;
@@ -633,7 +634,10 @@ public final class Cluster {
 
   /** Returns the number of running peers that have applied the command. */
   public long appliedBy(Command<?> command) {
-    return running().stream().filter(id -> applied(id).contains(command)).count();
+    return running().stream()
+        .filter(id ->
+            applied(id).reversed().stream().anyMatch(it -> ContentEquality.areEqual(it, command)))
+        .count();
   }
 
   /**
@@ -687,7 +691,11 @@ public final class Cluster {
         () ->
             oracles.timers().hasPending()
                 ? haveMembersApplied(last)
-                : runningMembers().stream().map(this::applied).map(List::copyOf).distinct().count()
+                : runningMembers().stream()
+                        .map(this::applied)
+                        .map(ContentEquality.Key::new)
+                        .distinct()
+                        .count()
                     == 1);
   }
 

@@ -11,6 +11,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -24,7 +25,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -259,7 +259,7 @@ public final class Evolution<State> {
         var effect = effectOf(version, before, command);
         compareEffects(sibling(file, EFFECTS_SUFFIX), effect);
         var computed = effect.newState().orElse(before);
-        if (!Objects.equals(computed, recorded)
+        if (!ContentEquality.areEqual(computed, recorded)
             && !Arrays.equals(
                 serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
           problems.add(
@@ -282,7 +282,9 @@ public final class Evolution<State> {
       var recorded = read(file, () -> effects.read(recordedLines));
       var computedLines = effects.linesOf(effect);
       var computed = effects.read(computedLines);
-      if (recorded != null && !computedLines.equals(recordedLines) && !computed.equals(recorded)) {
+      if (recorded != null
+          && !computedLines.equals(recordedLines)
+          && !ContentEquality.areEqual(computed, recorded)) {
         problems.add(
             file.getFileName()
                 + ": the command produces different timers or published values than were recorded,"

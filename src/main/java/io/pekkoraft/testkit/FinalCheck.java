@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.testkit.Coverage.Kind;
 import io.pekkoraft.testkit.Request.Outcome;
 import java.time.Duration;
@@ -122,7 +123,8 @@ final class FinalCheck {
     var peerCommands = cluster.applied(id);
     if (status.get().isLeader()
         || peerCommands.size() > leaderCommands.size()
-        || !leaderCommands.subList(0, peerCommands.size()).equals(peerCommands)) {
+        || !ContentEquality.areEqual(
+            leaderCommands.subList(0, peerCommands.size()), peerCommands)) {
       throw new AssertionError(
           id
               + " has an incarnation mismatch, but leads or has applied other commands: "
@@ -170,21 +172,21 @@ final class FinalCheck {
     var proposed = countOccurrences(proposals.stream().map(Request::message).toList());
     var applied = countOccurrences(cluster.applied(cluster.leader().orElseThrow()));
     for (var proposal : proposals) {
-      var times = applied.getOrDefault(proposal.message(), 0);
+      var command = new ContentEquality.Key(proposal.message());
+      var times = applied.getOrDefault(command, 0);
       var lost = proposal.outcome() == Outcome.DONE && times == 0;
       var refusedButApplied = proposal.outcome() == Outcome.REFUSED && times > 0;
       var proposedOnce =
-          proposed.get(proposal.message()) == 1
-              && !cluster.oracles().timers().hasFired(proposal.message());
+          proposed.get(command) == 1 && !cluster.oracles().timers().hasFired(proposal.message());
       if (lost || (proposedOnce && (refusedButApplied || times > 1))) {
         throw new AssertionError(proposal + ", but it was applied " + times + " times");
       }
     }
   }
 
-  private static Map<Object, Integer> countOccurrences(List<?> commands) {
-    var counts = new HashMap<Object, Integer>();
-    commands.forEach(command -> counts.merge(command, 1, Integer::sum));
+  private static Map<ContentEquality.Key, Integer> countOccurrences(List<?> commands) {
+    var counts = new HashMap<ContentEquality.Key, Integer>();
+    commands.forEach(command -> counts.merge(new ContentEquality.Key(command), 1, Integer::sum));
     return counts;
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.Query;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.testkit.ReplayedLog.Step;
 import io.pekkoraft.testkit.linearizability.History;
 import io.pekkoraft.testkit.linearizability.Operation;
@@ -49,7 +50,7 @@ final class LogOrderCheck {
    * For each client command, the steps that have not yet been matched to an operation of the
    * history, in log order.
    */
-  private final Map<Object, List<Step>> unexplained = new LinkedHashMap<>();
+  private final Map<ContentEquality.Key, List<Step>> unexplained = new LinkedHashMap<>();
 
   private final Map<Operation, Long> indexes = new HashMap<>();
 
@@ -65,7 +66,10 @@ final class LogOrderCheck {
     this.keyOf = keyOf;
     for (var step : log.steps()) {
       if (step.applied().timer().isEmpty()) {
-        unexplained.computeIfAbsent(step.applied().command(), first -> new ArrayList<>()).add(step);
+        unexplained
+            .computeIfAbsent(
+                new ContentEquality.Key(step.applied().command()), first -> new ArrayList<>())
+            .add(step);
       }
     }
   }
@@ -97,11 +101,12 @@ final class LogOrderCheck {
   }
 
   private void placeCommand(Operation command) {
-    var candidates = unexplained.getOrDefault(command.request(), new ArrayList<>());
+    var candidates =
+        unexplained.getOrDefault(new ContentEquality.Key(command.request()), new ArrayList<>());
     for (var step : candidates) {
       if (command.called() <= step.after()
           && step.after() < command.returned()
-          && command.result().map(step.result()::equals).orElse(true)) {
+          && command.result().map(it -> ContentEquality.areEqual(step.result(), it)).orElse(true)) {
         candidates.remove(step);
         indexes.put(command, step.index());
         return;

@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -15,7 +16,7 @@ import java.util.Map;
  */
 final class MonotonicReads {
   private final ReplayedLog log;
-  private final Map<Command<?>, Long> indexes = new HashMap<>();
+  private final Map<ContentEquality.Key, Long> indexes = new HashMap<>();
 
   MonotonicReads(ReplayedLog log) {
     this.log = log;
@@ -23,14 +24,15 @@ final class MonotonicReads {
 
   /** Records the log index of a command. Called when the first peer applies the command. */
   void applied(AppliedCommand applied) {
-    indexes.putIfAbsent(applied.command(), applied.context().index().value());
+    indexes.putIfAbsent(
+        new ContentEquality.Key(applied.command()), applied.context().index().value());
   }
 
   /**
    * Returns the log index at which the command was first applied, or 0 if it has not been applied.
    */
   long indexOf(Command<?> command) {
-    return indexes.getOrDefault(command, 0L);
+    return indexes.getOrDefault(new ContentEquality.Key(command), 0L);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import java.util.NavigableMap;
@@ -94,7 +95,8 @@ final class NotificationOracle {
   private static boolean isSame(
       SerializedNotification one, SerializedNotification other, CommandCodec codec) {
     return one.equals(other)
-        || one.decode(Object.class, codec).equals(other.decode(Object.class, codec));
+        || ContentEquality.areEqual(
+            one.decode(Object.class, codec), other.decode(Object.class, codec));
   }
 
   /**

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
@@ -57,6 +58,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   private ObservedState<S> lastReadFromSnapshot;
   private SnapshotFormat<S> format;
   private CommandCodec codec;
+  private MutationCheck mutations = MutationCheck.none();
 
   /** A state of the application's state machine, together with the commands that led to it. */
   record ObservedState<S>(S state, CommandHistory commandHistory) {}
@@ -133,8 +135,12 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       Effect<?, S> effect;
       try {
         effect =
-            ApplicationCode.call(
-                () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
+            ApplicationCode.call(() ->
+                Objects.requireNonNull(
+                    mutations.call(
+                        observed.state(),
+                        command,
+                        () -> handler.handle(context, observed.state(), command))));
       } catch (ApplicationFailure failure) {
         // Report the command as applied only if the failure is deterministic, because every peer is
         // then expected to fail in the same way and to continue with the next entry. After a
@@ -225,7 +231,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   public QueryHandler<ObservedState<S>> queryHandler() {
     var handler = machine.queryHandler();
     return (observed, query) -> {
-      var result = handler.answer(observed.state(), query);
+      var result =
+          mutations.call(observed.state(), query, () -> handler.answer(observed.state(), query));
       requireSerializable(query, query);
       requireSerializableResult(query, result);
       return result;
@@ -256,6 +263,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   public SnapshotFormat<ObservedState<S>> snapshotFormat(Serialization serialization) {
     format = machine.snapshotFormat(serialization);
     codec = new PekkoCommandCodec(serialization);
+    mutations = MutationCheck.forTests(machine, format, oracles.states()::mutated);
     Deserializer.of(serialization).reportChangedValuesTo(oracles.states()::valueChanged);
     oracles.states().requireRestorable(machine.emptyState(), format);
     return new SnapshotFormat<>() {

@@ -5,6 +5,7 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -128,7 +129,7 @@ final class ReplayedLog {
 
   private boolean answers(Object state, Query<?> query, Object result) {
     try {
-      return result.equals(queryHandler.answer(state, query));
+      return ContentEquality.areEqual(result, queryHandler.answer(state, query));
     } catch (Exception | AssertionError e) {
       // The query fails in this state, so the result must have come from another state.
       return false;

@@ -5,6 +5,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import java.util.List;
@@ -173,13 +174,13 @@ public sealed interface Rpc {
     public boolean equals(@Nullable Object other) {
       return other instanceof Entry entry
           && term.equals(entry.term)
-          && command.equals(entry.command)
+          && ContentEquality.areEqual(command, entry.command)
           && firedTimer().equals(entry.firedTimer());
     }
 
     @Override
     public int hashCode() {
-      return Objects.hash(term, command, firedTimer());
+      return Objects.hash(term, command.map(ContentEquality.Key::new), firedTimer());
     }
 
     @Override

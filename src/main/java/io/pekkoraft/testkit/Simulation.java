@@ -252,6 +252,8 @@ public final class Simulation {
         .toString()
         .lines()
         .filter(line -> !line.startsWith("\tat ") && !line.startsWith("\t..."))
+        // Remove identity hash codes, such as that of a byte array, which differ in each run.
+        .map(line -> line.replaceAll("@\\p{XDigit}{1,8}\\b", "@"))
         .toList();
   }
 

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
 import io.pekkoraft.internal.core.raft.rules.log.EntryList;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -68,6 +69,7 @@ public final class StateMachineTestKit<State> {
   private final CommandCodec codec;
   private final StateRoundTripCheck states = new StateRoundTripCheck();
   private final SnapshotFormat<Object> format;
+  private final MutationCheck mutations;
   private final Applier<State> applier;
   private final RaftLog log = new RaftLog(LogPosition.ORIGIN, new EntryList());
   private Duration elapsed = Duration.ZERO;
@@ -87,6 +89,7 @@ public final class StateMachineTestKit<State> {
     this.serialization = SerializationExtension.get(system);
     this.codec = new PekkoCommandCodec(serialization);
     this.format = (SnapshotFormat<Object>) machine.snapshotFormat(serialization);
+    this.mutations = MutationCheck.forTests(machine, format, description -> {});
     this.applier =
         new Applier<>(
             new Recording(machine), codec, state -> Applier.isChangedInPlace(format, state));
@@ -147,6 +150,7 @@ public final class StateMachineTestKit<State> {
   public <Result> Result query(Query<Result> query) {
     encodeChecked(query);
     var result = applier.answer(query);
+    requireNoMutation();
     checkResult(result, query);
     return (Result) result;
   }
@@ -292,6 +296,7 @@ public final class StateMachineTestKit<State> {
     var outcomes = new ArrayList<Outcome>();
     applier.applyCommitted(
         log, applied -> true, (index, applied, outcome) -> outcomes.add(outcome));
+    requireNoMutation();
     if (applier.failedEntry().isPresent()) {
       throw new AssertionError(
           "A peer would stop applying its log: " + applier.failedEntry().get().reason());
@@ -305,6 +310,12 @@ public final class StateMachineTestKit<State> {
     }
     if (lastEffect != null) {
       check(lastEffect);
+    }
+  }
+
+  private void requireNoMutation() {
+    if (mutations.found().isPresent()) {
+      throw new AssertionError(mutations.found().get());
     }
   }
 
@@ -385,14 +396,15 @@ public final class StateMachineTestKit<State> {
       var handler = machine.commandHandler();
       return (context, state, command) -> {
         lastCommand = command;
-        lastEffect = handler.handle(context, state, command);
+        lastEffect = mutations.call(state, command, () -> handler.handle(context, state, command));
         return lastEffect;
       };
     }
 
     @Override
     public QueryHandler<State> queryHandler() {
-      return machine.queryHandler();
+      var handler = machine.queryHandler();
+      return (state, query) -> mutations.call(state, query, () -> handler.answer(state, query));
     }
   }
 }

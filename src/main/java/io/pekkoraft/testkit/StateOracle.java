@@ -168,6 +168,11 @@ final class StateOracle {
     onViolation.accept(StateRoundTripCheck.failure(reason));
   }
 
+  /** Fails the run because a handler has changed the state in place. */
+  void mutated(String description) {
+    onViolation.accept(new AssertionError(description));
+  }
+
   /**
    * Fails the run because a command, query, result or value published to subscribers was different
    * after serialization and deserialization.

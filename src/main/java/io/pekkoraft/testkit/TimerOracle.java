@@ -1,8 +1,8 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Command;
 import io.pekkoraft.Effect;
 import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +27,7 @@ import java.util.TreeMap;
 final class TimerOracle {
   private final Oracles.Violations violations;
   private final Map<String, Pending> pending = new TreeMap<>();
-  private final Set<Command<?>> firedCommands = new HashSet<>();
+  private final Set<ContentEquality.Key> firedCommands = new HashSet<>();
 
   /**
    * For each wall-clock timestamp, the virtual time in nanoseconds at which a peer, usually the
@@ -95,7 +95,7 @@ final class TimerOracle {
   }
 
   private void fired(TimerEntry id, AppliedCommand applied, long nowNanos) {
-    firedCommands.add(applied.command());
+    firedCommands.add(new ContentEquality.Key(applied.command()));
     var timer = pending.remove(id.name());
     if (timer == null || !timer.id().equals(id)) {
       violations.require(
@@ -142,7 +142,7 @@ final class TimerOracle {
   }
 
   boolean hasFired(Object command) {
-    return firedCommands.contains(command);
+    return firedCommands.contains(new ContentEquality.Key(command));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit.linearizability;
 
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import java.util.StringJoiner;
 
 /**
@@ -58,7 +59,7 @@ final class Explanation<S> {
             .effect(prefix.state(), operation.request())
             .map(Model.Step::result)
             .map(result ->
-                operation.result().get().equals(result)
+                ContentEquality.areEqual(operation.result().get(), result)
                     ? ", as expected"
                     : ", but the result would be " + result)
             .orElse(", but the handler would throw");

@@ -25,11 +25,11 @@ import java.util.function.Function;
  * number of steps rather than by time, so that the same history receives the same verdict on any
  * computer.
  *
- * <p>Results, states and commands are compared with {@code equals}. A history does not contain log
- * positions, so the search calls the command handler with index 0 and term 0 in its context. Use
- * this class only for a state machine that does not depend on its context and schedules no commands
- * with timers. {@code Simulation.linearizable} has access to the log, and does not have this
- * restriction.
+ * <p>Results are compared by their content, and states and commands with {@code equals}. A history
+ * does not contain log positions, so the search calls the command handler with index 0 and term 0
+ * in its context. Use this class only for a state machine that does not depend on its context and
+ * schedules no commands with timers. {@code Simulation.linearizable} has access to the log, and
+ * does not have this restriction.
  *
  * <p>Instances are immutable: {@link #perKey} and {@link #maxSteps} return a modified copy.
  */

@@ -8,6 +8,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.common.util.ContentEquality;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -64,7 +65,11 @@ final class Model<S> {
    */
   Optional<S> stateAfter(S state, Operation operation) {
     return effect(state, operation.request())
-        .filter(effect -> operation.result().map(effect.result()::equals).orElse(true))
+        .filter(effect ->
+            operation
+                .result()
+                .map(it -> ContentEquality.areEqual(effect.result(), it))
+                .orElse(true))
         .map(Step::state);
   }
 
@@ -83,8 +88,8 @@ final class Model<S> {
       var one = commands.handle(CONTEXT.withVersion(version), state, command);
       var other = commands.handle(OTHER_CONTEXT.withVersion(version), state, command);
       return !one.timers().isEmpty()
-          || !one.result().equals(other.result())
-          || !one.newState().equals(other.newState());
+          || !ContentEquality.areEqual(one.result(), other.result())
+          || !ContentEquality.areEqual(one.newState(), other.newState());
     } catch (Exception | AssertionError e) {
       return false;
     }
