@@ -18,6 +18,9 @@ import org.apache.pekko.actor.typed.Extension;
  * class is thread-safe.
  */
 public final class GroupNames implements Extension {
+  /** The name of the group that stores the placement of all other groups. */
+  public static final String PLACEMENT_GROUP = "raft-placement";
+
   private static final ExtensionKey<GroupNames> ID = new ExtensionKey<>(GroupNames::new);
 
   private final ActorSystem<?> system;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.group.GroupNames;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -86,7 +87,7 @@ public record PlacementTable(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, MachineState> machines)
     implements PlacementSerializable {
   /** The name of the placement group, which is the Raft group that stores the placement table. */
-  public static final String GROUP = "raft-placement";
+  public static final String GROUP = GroupNames.PLACEMENT_GROUP;
 
   /** The name of an event group is this prefix followed by the group's number. */
   public static final String EVENT_GROUP_PREFIX = GroupLayout.NAME_PREFIX;

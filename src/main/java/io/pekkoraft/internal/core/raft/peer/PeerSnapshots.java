@@ -313,6 +313,10 @@ public final class PeerSnapshots {
     }
   }
 
+  public boolean isTaking() {
+    return taking;
+  }
+
   /** Whether the snapshot in effect includes the entry at {@code index}. */
   public boolean includes(LogIndex index) {
     return inEffect.isPresent() && lastIncludedIndex().isAtLeast(index);

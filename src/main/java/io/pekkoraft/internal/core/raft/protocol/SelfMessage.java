@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -26,6 +27,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.ContinueApplying,
         SelfMessage.RetryApply,
         SelfMessage.RenewSnapshot,
+        SelfMessage.SnapshotBeforeStop,
         SelfMessage.DiscardLog,
         SelfMessage.Inspect,
         SelfMessage.GetLeadership,
@@ -136,6 +138,12 @@ public sealed interface SelfMessage extends RaftMessage
    * write-ahead log.
    */
   record RenewSnapshot() implements SelfMessage {}
+
+  /**
+   * Asks a peer that is about to be stopped for a snapshot of all commands that it has applied. The
+   * peer replies when a restart would use that snapshot, or when it has given up.
+   */
+  record SnapshotBeforeStop(ActorRef<Done> replyTo) implements SelfMessage {}
 
   /**
    * Tells the peer to take a new snapshot, and to delete the applied log entries up to and

@@ -127,6 +127,12 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onMessage(SelfMessage.Inspect.class, this::onInspect)
         .onMessage(ClientMessage.Explain.class, this::onExplain)
         .onMessage(ClientMessage.PrepareToStop.class, this::onPrepareToStop)
+        .onMessage(
+            SelfMessage.SnapshotBeforeStop.class,
+            request -> {
+              request.replyTo().tell(Done.done());
+              return this;
+            })
         .onAnyMessage(message -> this)
         .onSignal(
             ChildFailed.class, failure -> onFailed(failure.getRef().path().name(), failure.cause()))

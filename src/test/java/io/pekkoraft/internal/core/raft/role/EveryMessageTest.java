@@ -171,6 +171,7 @@ class EveryMessageTest {
             Optional.empty(),
             TestInbox.<StatusReply<Object>>create().getRef()),
         new SelfMessage.RenewSnapshot(),
+        new SelfMessage.SnapshotBeforeStop(TestInbox.<Done>create().getRef()),
         new SelfMessage.DiscardLog(LogIndex.ZERO),
         new ClientMessage.SkipEntry(
             LogIndex.of(1), TestInbox.<StatusReply<LogPosition>>create().getRef()),
