@@ -25,6 +25,12 @@ public final class DivergenceScenarios {
   private static final String FREQUENT_CHECKS = "monitoring.state-check.interval = 500ms\n";
   private static final Duration SETTLE = Duration.ofSeconds(3);
   private static final long CHANGED_FEE = 7;
+  private static final List<ReadConsistency> CONSISTENCIES =
+      List.of(
+          ReadConsistency.linearizable(),
+          ReadConsistency.follower(),
+          ReadConsistency.stale(Duration.ofHours(1)),
+          ReadConsistency.atLeast(LogIndex.of(2)));
 
   private DivergenceScenarios() {}
 
@@ -65,12 +71,12 @@ public final class DivergenceScenarios {
           for (var round = 0; round < 40; round++) {
             for (var peer : cluster.running()) {
               cluster.propose(peer, new Till.Sell(nextId(cluster)));
-              cluster.read(peer, new Till.CountSales());
-              cluster.read(peer, new Till.CountSales(), ReadConsistency.follower());
-              cluster.read(peer, new Till.CountSales(), ReadConsistency.stale(Duration.ofHours(1)));
-              cluster.read(peer, new Till.CountSales(), ReadConsistency.atLeast(LogIndex.of(2)));
+              for (var consistency : CONSISTENCIES) {
+                cluster.runFor(Duration.ofMillis(1));
+                cluster.read(peer, new Till.CountSales(), consistency);
+              }
             }
-            cluster.runFor(Duration.ofMillis(50));
+            cluster.runFor(Duration.ofMillis(40));
           }
         });
   }
