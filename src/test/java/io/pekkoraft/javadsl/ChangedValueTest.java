@@ -184,6 +184,7 @@ class ChangedValueTest {
     assertRefused(new Remind(ZonedDateTime.parse("2030-01-01T10:00:01Z")), "extend the pattern");
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // The array makes equals() useless, on purpose.
   record Hash(@JsonValue byte[] bytes) {}
 
   record Signed(Set<Hash> hashes, Set<TimeUnit> units) implements CborSerializable {}

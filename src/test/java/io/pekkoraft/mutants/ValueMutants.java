@@ -25,6 +25,19 @@ final class ValueMutants {
             Scenario.SEALED_TYPE,
             edit(MODULE, "context.appendAnnotationIntrospector(new SealedTypes());", "")),
         mutant(
+            "a record is written without the getter that is its type id",
+            SAME,
+            Scenario.STORED_VALUES,
+            edit(
+                "internal/core/common/jackson/RecordGetters.java",
+                "ofClass.includes(writer)",
+                "false")),
+        mutant(
+            "a renamed field is read as its default value",
+            SAME,
+            Scenario.STORED_VALUES,
+            edit(MODULE, "RenamedFields.addTo(context, written);", "")),
+        mutant(
             "a value of the type Set is read back as a HashSet",
             SAME,
             Scenario.ORDER_OF_SETS,

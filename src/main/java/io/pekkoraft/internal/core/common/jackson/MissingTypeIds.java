@@ -38,7 +38,9 @@ import org.jspecify.annotations.Nullable;
  * the read fails.
  */
 public final class MissingTypeIds extends NopAnnotationIntrospector {
-  private static final ScopedValue<Boolean> MEANS_DEFAULT = ScopedValue.newInstance();
+  /** Set for each applied command, for which binding a {@code ScopedValue} would be too slow. */
+  private static final ThreadLocal<boolean[]> MEANS_DEFAULT =
+      ThreadLocal.withInitial(() -> new boolean[1]);
 
   private final AnnotationIntrospector application;
   private final WrittenFields written;
@@ -55,7 +57,14 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
    */
   public static <T, X extends Exception> T readAsDefault(ScopedValue.CallableOp<T, X> read)
       throws X {
-    return ScopedValue.where(MEANS_DEFAULT, true).call(read);
+    var meansDefault = MEANS_DEFAULT.get();
+    var before = meansDefault[0];
+    meansDefault[0] = true;
+    try {
+      return read.call();
+    } finally {
+      meansDefault[0] = before;
+    }
   }
 
   @Override
@@ -143,7 +152,7 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
         throws IOException {
       var isAtEndOfObject = in.hasToken(JsonToken.END_OBJECT);
       var candidates =
-          MEANS_DEFAULT.isBound() || !isAtEndOfObject ? Set.<Class<?>>of() : withoutId();
+          MEANS_DEFAULT.get()[0] || !isAtEndOfObject ? Set.<Class<?>>of() : withoutId();
       if (candidates.stream().allMatch(it -> it == getDefaultImpl())) {
         return super._deserializeTypedUsingDefaultImpl(in, context, fields, problem);
       }

@@ -163,9 +163,9 @@ final class RecordGetters extends BeanSerializerModifier {
         throws Exception {
       var isNeeded =
           isAlwaysNeeded
-              || provider.getAttribute(Need.class) instanceof Need need
+              || (provider.getAttribute(Need.class) instanceof Need need
                   && need.type().isInstance(bean)
-                  && need.includes(this);
+                  && need.includes(this));
       if (isNeeded && hasResult(bean)) {
         super.serializeAsField(bean, out, provider);
       }

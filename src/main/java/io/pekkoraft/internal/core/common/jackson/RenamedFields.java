@@ -35,7 +35,11 @@ import org.jspecify.annotations.Nullable;
  * checking mapper}.
  */
 public final class RenamedFields {
-  /** The unknown fields of the whole value, or with a checking mapper, of the current object. */
+  /** Counts the thread's unknown fields, which is cheaper than binding a value for each read. */
+  private static final ThreadLocal<long[]> UNKNOWN_COUNT =
+      ThreadLocal.withInitial(() -> new long[1]);
+
+  /** The unknown fields of the object that a checking mapper is reading. */
   private static final ScopedValue<Set<String>> UNKNOWN = ScopedValue.newInstance();
 
   private RenamedFields() {}
@@ -49,9 +53,10 @@ public final class RenamedFields {
    */
   public static <T, X extends Exception> T read(
       ScopedValue.CallableOp<T, X> read, Callable<?> check) throws X {
-    var unknown = new LinkedHashSet<String>();
-    var value = ScopedValue.where(UNKNOWN, unknown).call(read);
-    if (!unknown.isEmpty()) {
+    var count = UNKNOWN_COUNT.get();
+    var before = count[0];
+    var value = read.call();
+    if (count[0] != before) {
       try {
         check.call();
       } catch (Exception e) {
@@ -77,8 +82,11 @@ public final class RenamedFields {
               Object bean,
               String name) {
             var type = bean instanceof Class<?> it ? it : bean.getClass();
-            if (UNKNOWN.isBound() && isForeign(name, written.of(type))) {
-              UNKNOWN.get().add(name);
+            if (isForeign(name, written.of(type))) {
+              UNKNOWN_COUNT.get()[0]++;
+              if (UNKNOWN.isBound()) {
+                UNKNOWN.get().add(name);
+              }
             }
             return false;
           }

@@ -20,6 +20,7 @@ class LosslessTypesTest {
 
   sealed interface Tree {}
 
+  @SuppressWarnings("ArrayRecordComponent") // Applications store arrays in records.
   record Leaf(String name, long cents, byte[] bytes, Instant at, DayOfWeek day) implements Tree {
     public boolean isEmpty() {
       return cents == 0;
