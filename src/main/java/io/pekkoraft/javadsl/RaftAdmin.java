@@ -26,6 +26,7 @@ import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LeaderRouter;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.StateDifferences;
+import io.pekkoraft.internal.core.group.StopSnapshots;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage;
@@ -431,7 +432,8 @@ public final class RaftAdmin {
   /**
    * Stops a peer that {@link RaftGroup#spawn}, {@link RaftGroup#join} or {@link #spawnPeer} has
    * spawned. If the peer is the leader, it first tries to transfer leadership, so that clients do
-   * not have to wait for an election timeout. The transfer may take up to 2 s.
+   * not have to wait for an election timeout. The transfer may take up to 2 s. The peer then takes
+   * a snapshot, for up to 4 s by default, so that it need not replay commands when it restarts.
    *
    * @return a future that completes when the peer has stopped, and fails if stopping takes longer
    *     than {@code client.timeout}
@@ -506,7 +508,8 @@ public final class RaftAdmin {
 
   private CompletionStage<Done> prepareToStop(SortedSet<PeerId> leaving) {
     return PeerRegistry.get(peers.system())
-        .prepareToStop(peers.group(), leaving, InternalLimits.TRANSFER_TIMEOUT);
+        .prepareToStop(peers.group(), leaving, InternalLimits.TRANSFER_TIMEOUT)
+        .thenCompose(ready -> StopSnapshots.take(peers.system(), peers.group(), leaving));
   }
 
   private CompletionStage<Done> askGuardian(

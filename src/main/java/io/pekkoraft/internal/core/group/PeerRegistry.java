@@ -153,6 +153,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
             ShutdownPhases.of(system).transferLeadership(),
             "pekko-raft-transfer-leadership",
             () -> prepareToStop());
+    StopSnapshots.takeAtShutdown(system);
   }
 
   private void onTermination() {

@@ -22,7 +22,6 @@ import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.feature.repair.FollowerRepair;
 import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
 import io.pekkoraft.internal.core.raft.feature.roundtrip.StateRoundTrips;
-import io.pekkoraft.internal.core.raft.feature.timer.FailedTimers;
 import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
 import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
 import io.pekkoraft.internal.core.raft.feature.version.VersionMismatch;
@@ -59,7 +58,7 @@ public final class PeerFeatures {
   private final NotificationPolls polls;
   private final VersionMismatch versionMismatch;
   private final HeldFormat heldFormat;
-  private final FailedTimers failedTimers;
+  private final StopSnapshot stopSnapshot;
   private final LeaderActorFailures actorFailures;
 
   /**
@@ -86,7 +85,7 @@ public final class PeerFeatures {
     this.polls =
         new NotificationPolls(
             context, state, peer.applier(), dataLoss, peer.trust(), versionMismatch::whyNotServing);
-    this.failedTimers = new FailedTimers(context, peer.applier());
+    this.stopSnapshot = new StopSnapshot(peer);
     this.actorFailures = new LeaderActorFailures(context, state, peer.outbox());
     peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
   }
@@ -165,7 +164,7 @@ public final class PeerFeatures {
             polls,
             versionMismatch,
             heldFormat,
-            failedTimers,
+            stopSnapshot,
             actorFailures);
     return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));
   }
@@ -197,10 +196,6 @@ public final class PeerFeatures {
   }
 
   // Accessors for the features that contribute to the peer's status or report its problems.
-
-  public FailedTimers failedTimers() {
-    return failedTimers;
-  }
 
   public LeaderActorFailures leaderActorFailures() {
     return actorFailures;

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
+import io.pekkoraft.internal.core.raft.rules.time.TimerFailures;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -33,8 +34,9 @@ import java.util.function.BiFunction;
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
  *            elapsed:8 wall-clock:8 session-time:8 count:4 timer* extension?
- *   extension := format-version:4 quarantine
+ *   extension := format-version:4 quarantine count:4 failed-timer*
  *   quarantine := 0:1 | 1:1 cause:1 equal-at:8 found-at:8 was-leader:1
+ *   failed-timer := name (modified UTF-8) fired-at:8 wall-clock:8 reason (modified UTF-8)
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
@@ -80,6 +82,13 @@ final class RuntimeStateFormat {
         out.writeLong(foundAt.value());
         out.writeBoolean(wasLeader);
       }
+      out.writeInt(state.timers().failures().all().size());
+      for (var failure : state.timers().failures().all()) {
+        out.writeUTF(failure.name());
+        out.writeLong(failure.index().value());
+        out.writeLong(failure.wallMillis());
+        out.writeUTF(failure.reason());
+      }
     }
   }
 
@@ -122,6 +131,12 @@ final class RuntimeStateFormat {
                     LogIndex.of(in.readLong()),
                     LogIndex.of(in.readLong()),
                     in.readBoolean()));
+      }
+      for (var left = in.readInt(); left > 0; left--) {
+        timers =
+            timers.withFailure(
+                new TimerFailures.Failure(
+                    in.readUTF(), LogIndex.of(in.readLong()), in.readLong(), in.readUTF()));
       }
     }
     return new RuntimeState(

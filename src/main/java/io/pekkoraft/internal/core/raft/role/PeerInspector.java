@@ -7,6 +7,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.raft.feature.PeerFeatures;
+import io.pekkoraft.internal.core.raft.feature.timer.FailedTimers;
 import io.pekkoraft.internal.core.raft.follower.SnapshotInstaller;
 import io.pekkoraft.internal.core.raft.identity.OtherGroupDetector;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
@@ -139,6 +140,7 @@ record PeerInspector(
     features.quarantine().problem().ifPresent(failures::add);
     peer.applyRetry().problem().ifPresent(failures::add);
     peer.stateFault().problem().ifPresent(failures::add);
+    peer.applier().mutations().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
@@ -146,7 +148,7 @@ record PeerInspector(
     // peer applies the command, which may fail. Only the leader reports such failures, because all
     // peers would normally report the same ones.
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
-      failures.addAll(features.failedTimers().problems());
+      failures.addAll(FailedTimers.problemsOf(peer.applier().runtime().timers().failures()));
     }
     currentRole.get().pendingUpgrade().ifPresent(failures::add);
     return failures;

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
+import io.pekkoraft.internal.core.raft.rules.time.TimerFailures;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -56,6 +57,7 @@ import java.util.function.UnaryOperator;
 public final class Applier<State> {
   private final CommandHandler<State> commandHandler;
   private final QueryHandler<State> queryHandler;
+  private final MutationCheck mutations;
   private final CommandCodec codec;
   private final CommandCodec legacyCodec;
   private final SessionApplier sessions;
@@ -106,8 +108,23 @@ public final class Applier<State> {
    */
   public Applier(
       StateMachine<State> machine, CommandCodec codec, Predicate<Object> isChangedInPlace) {
-    this.commandHandler = ApplicationCode.call(machine::commandHandler);
-    this.queryHandler = ApplicationCode.call(machine::queryHandler);
+    this(machine, codec, isChangedInPlace, MutationCheck.none());
+  }
+
+  /** Creates an applier that calls the handlers through {@code mutations}. */
+  public Applier(
+      StateMachine<State> machine,
+      CommandCodec codec,
+      Predicate<Object> isChangedInPlace,
+      MutationCheck mutations) {
+    var commands = ApplicationCode.call(machine::commandHandler);
+    var queries = ApplicationCode.call(machine::queryHandler);
+    this.commandHandler =
+        (context, before, command) ->
+            mutations.call(before, command, () -> commands.handle(context, before, command));
+    this.queryHandler =
+        (current, query) -> mutations.call(current, query, () -> queries.answer(current, query));
+    this.mutations = mutations;
     this.codec = codec;
     this.legacyCodec = codec.asInRelease030();
     this.sessions = new SessionApplier(this::codecOfRules);
@@ -251,6 +268,10 @@ public final class Applier<State> {
         freeze.apply(state),
         sessions().encode(),
         runtime);
+  }
+
+  public MutationCheck mutations() {
+    return mutations;
   }
 
   public DecodedCommands decoded() {
@@ -421,7 +442,14 @@ public final class Applier<State> {
     lastChanged = index;
     runtime = runtime.withTimers(runtime.timers().without(timer.name()));
     var command = TimerEntry.commandOf(entry).orElse(timer.command());
-    return skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), command);
+    var outcome = skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), command);
+    if (outcome.failure() != null) {
+      var failure =
+          new TimerFailures.Failure(
+              timer.name(), index, runtime.stamp().wallMillis(), outcome.failure().getMessage());
+      runtime = runtime.withTimers(runtime.timers().withFailure(failure));
+    }
+    return outcome;
   }
 
   private static Outcome skippedOutcome(LogIndex index) {
