@@ -64,6 +64,7 @@ class AdminTokenTest {
         "/%72aft/transfer",
         "/raft/snapshot",
         "/raft/skip-entry",
+        "/raft/finalize",
         "/raft/members",
         "/raft/placement/drain",
         "/raft/placement/undrain",
