@@ -5,11 +5,11 @@ import io.pekkoraft.internal.core.common.digest.ValueShape.Composite;
 import io.pekkoraft.internal.core.common.digest.ValueShape.Container;
 import io.pekkoraft.internal.core.common.digest.ValueShape.Opaque;
 import io.pekkoraft.internal.core.common.digest.ValueShape.Scalar;
+import io.pekkoraft.internal.core.common.jackson.TimeZones;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import java.lang.reflect.Modifier;
 import java.net.URL;
-import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
@@ -251,13 +251,12 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Replaces a zone that has a fixed offset, such as "UTC", with that offset. A format cannot tell
-   * the two apart. A state must keep even this difference, because the peers compare their states.
+   * Equates the zone "UTC" with its offset, because a format cannot tell the two apart. A state
+   * must keep even this difference, because the peers compare their states.
    */
   private Object normalized(Object value) {
-    return (purpose == Purpose.VALUE || purpose == Purpose.TIMER)
-            && value instanceof ZonedDateTime time
-        ? time.withZoneSameInstant(time.getZone().normalized())
+    return purpose == Purpose.VALUE || purpose == Purpose.TIMER
+        ? TimeZones.normalized(value)
         : value;
   }
 

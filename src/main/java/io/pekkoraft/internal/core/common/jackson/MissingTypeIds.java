@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -207,14 +208,15 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
 
     private AmbiguousDataException ambiguous(List<Class<?>> candidates) {
       return new AmbiguousDataException(
-          ("A stored %s lacks its type id \"%s\", which Pekko Raft 0.4.0 did not write for records,"
-                  + " and can be any of %s. Write a JacksonMigration that adds the field \"%2$s\""
-                  + " where it is missing. If a subtype was never stored without the id, annotate"
-                  + " its getter for \"%2$s\" with @JsonProperty to rule it out.")
-              .formatted(
-                  _baseType.getRawClass().getName(),
-                  _typePropertyName,
-                  candidates.stream().map(Class::getSimpleName).toList()));
+          String.format(
+              Locale.ROOT,
+              "A stored %s lacks its type id \"%s\", which Pekko Raft 0.4.0 did not write for"
+                  + " records, and can be any of %s. Write a JacksonMigration that adds the field"
+                  + " \"%2$s\" where it is missing. If a subtype was never stored without the id,"
+                  + " annotate its getter for \"%2$s\" with @JsonProperty to rule it out.",
+              _baseType.getRawClass().getName(),
+              _typePropertyName,
+              candidates.stream().map(Class::getSimpleName).toList()));
     }
   }
 

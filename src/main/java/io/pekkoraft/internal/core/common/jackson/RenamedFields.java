@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.common.jackson;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
@@ -16,11 +17,11 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -167,13 +168,21 @@ public final class RenamedFields {
 
   private static AmbiguousDataException renamed(
       Class<?> type, List<String> unknown, List<String> missing) {
-    var former = PrintableText.line(unknown.getFirst());
+    var stored =
+        unknown.stream()
+            .map(it -> new String(JsonStringEncoder.getInstance().quoteAsString(it)))
+            .toList();
     return new AmbiguousDataException(
-        ("The stored data of %s has the unknown fields %s, and lacks the fields %s. If a field was"
-                + " renamed, annotate it with its former name, as in @JsonAlias(\"%s\"), or write a"
-                + " JacksonMigration. If the stored field is obsolete, annotate the class with"
-                + " @JsonIgnoreProperties(\"%4$s\").")
-            .formatted(type.getName(), PrintableText.line(unknown.toString()), missing, former));
+        String.format(
+            Locale.ROOT,
+            "The stored data of %s has the unknown fields %s, and lacks the fields %s. If a field"
+                + " was renamed, annotate it with its former name, as in @JsonAlias(\"%s\"), or"
+                + " write a JacksonMigration. If the stored field is obsolete, annotate the class"
+                + " with @JsonIgnoreProperties(\"%4$s\").",
+            type.getName(),
+            stored,
+            missing,
+            stored.getFirst()));
   }
 
   /** Records the field names of the object in which the parser is when the recorder is created. */

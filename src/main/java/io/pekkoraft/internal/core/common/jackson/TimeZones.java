@@ -32,6 +32,13 @@ public final class TimeZones extends NopAnnotationIntrospector {
     }
   }
 
+  /** Replaces the zone of a time, if that zone has a fixed offset like "UTC", with the offset. */
+  public static Object normalized(Object value) {
+    return value instanceof ZonedDateTime time
+        ? time.withZoneSameInstant(time.getZone().normalized())
+        : value;
+  }
+
   /**
    * Disables the feature for a property with a pattern, unless its annotation enables it.
    *
