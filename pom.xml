@@ -828,6 +828,8 @@
             <pekko.actor.testkit.typed.system-shutdown-default>60s</pekko.actor.testkit.typed.system-shutdown-default>
             <!-- Each fork has its own data directory, because tests in several forks may use the same group names. -->
             <pekko-raft.data-dir>target/data-${surefire.forkNumber}</pekko-raft.data-dir>
+            <!-- The tests store data in the temporary directory, which many systems keep in memory. -->
+            <pekko-raft.placement.allow-ephemeral-storage>on</pekko-raft.placement.allow-ephemeral-storage>
           </systemPropertyVariables>
           <!-- Tests selected with -Dtest=... may belong to one execution only. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>

@@ -43,9 +43,9 @@ final class DivergenceMutants {
             Scenario.NO_MAJORITY,
             edit(
                 "internal/core/raft/feature/digest/QuarantineGuard.java",
-                "peer.snapshots().takeSoon(index);",
+                "snapshots.takeSoon(index);",
                 "if (entry.kind() == LogEntry.Kind.STATE_REPAIR) {"
-                    + " peer.snapshots().takeSoon(index); }")),
+                    + " snapshots.takeSoon(index); }")),
         mutant(
             "a snapshot forgets the quarantine",
             RULE,

@@ -73,11 +73,24 @@ public final class PeerFeatures {
     this.state = peer.state();
     this.dataLoss = new DataLoss(recovered, state, context.peerEventLog());
     this.diskStall = new DiskStallDetector(context, state, peer.persistence());
-    this.fingerprints = new StateFingerprints(peer);
-    this.quarantine = new QuarantineGuard(peer);
-    this.stateRepair = new StateRepair(peer);
-    this.replayCheck = new ReplayCheck(peer, fingerprints);
-    this.consistencyCheck = new ConsistencyCheck(peer, fingerprints);
+    this.fingerprints = new StateFingerprints(context, state, peer.applier(), peer.snapshots());
+    this.quarantine =
+        new QuarantineGuard(
+            context, state, peer.outbox(), peer.applier(), peer.snapshots(), peer.trust());
+    this.stateRepair =
+        new StateRepair(
+            context,
+            state,
+            peer.outbox(),
+            peer.applier(),
+            peer.applyRetry(),
+            peer.snapshots(),
+            peer.trust());
+    this.replayCheck =
+        new ReplayCheck(
+            context, state, peer.applier(), peer.snapshots(), peer.trust(), fingerprints);
+    this.consistencyCheck =
+        new ConsistencyCheck(context, state, peer.outbox(), peer.trust(), fingerprints);
     this.roundTrips =
         new StateRoundTrips(context, peer.applier(), peer.snapshots(), peer.stateFault());
     this.versionMismatch = new VersionMismatch(state, peer.applier());
@@ -128,7 +141,7 @@ public final class PeerFeatures {
     var applier = peer.applier();
     var replicator = leader.replicator();
     var transfer = leader.transfer();
-    var digests = new LeaderDigests(peer, consistencyCheck, leader);
+    var digests = new LeaderDigests(context, state, peer.trust(), consistencyCheck, leader);
     var fullDisks = new FullDisks(context, state, replicator, leader.successors(), transfer);
     var all =
         withCommonFeatures(

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.core.raft.feature.digest;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
-import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -43,11 +42,16 @@ public final class ConsistencyCheck implements PeerFeature {
 
   private long checkedAtNanos;
 
-  public ConsistencyCheck(Peer peer, StateFingerprints fingerprints) {
-    this.context = peer.context();
-    this.state = peer.state();
-    this.outbox = peer.outbox();
-    this.trust = peer.trust();
+  public ConsistencyCheck(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      StateTrust trust,
+      StateFingerprints fingerprints) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.trust = trust;
     this.fingerprints = fingerprints;
     this.checkedAtNanos = context.nanoTime();
   }

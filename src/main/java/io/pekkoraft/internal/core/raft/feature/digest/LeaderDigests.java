@@ -7,7 +7,6 @@ import io.pekkoraft.internal.core.raft.leader.HeartbeatSender;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
-import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -50,10 +49,15 @@ public final class LeaderDigests implements PeerFeature {
 
   private record OutvotedFollower(Difference difference, long heardAtNanos) {}
 
-  public LeaderDigests(Peer peer, ConsistencyCheck check, LeaderParts leader) {
-    this.context = peer.context();
-    this.state = peer.state();
-    this.trust = peer.trust();
+  public LeaderDigests(
+      PeerContext context,
+      PeerState state,
+      StateTrust trust,
+      ConsistencyCheck check,
+      LeaderParts leader) {
+    this.context = context;
+    this.state = state;
+    this.trust = trust;
     this.check = check;
     this.replicator = leader.replicator();
     this.transfer = leader.transfer();

@@ -4,7 +4,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -12,6 +13,7 @@ import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Outvoted;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -25,22 +27,34 @@ import java.util.Optional;
  * as many failures as before, and an operator can still choose this peer's state.
  */
 public final class QuarantineGuard implements PeerFeature {
-  private final Peer peer;
+  private final PeerContext context;
+  private final Outbox outbox;
+  private final Applier<?> applier;
+  private final PeerSnapshots snapshots;
   private final PeerState state;
   private final StateTrust trust;
   private Optional<StateQuarantine> published = Optional.empty();
 
-  public QuarantineGuard(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
-    this.trust = peer.trust();
+  public QuarantineGuard(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      Applier<?> applier,
+      PeerSnapshots snapshots,
+      StateTrust trust) {
+    this.context = context;
+    this.outbox = outbox;
+    this.applier = applier;
+    this.snapshots = snapshots;
+    this.state = state;
+    this.trust = trust;
     // The peer may have applied these entries before a crash, but has forgotten its commit index.
     state.log().forEach(LogEntry.Kind.STATE_REPAIR, this::announce);
     state.log().forEach(LogEntry.Kind.DIVERGENCE, this::announce);
   }
 
   private void announce(LogIndex index, LogEntry entry) {
-    if (index.isAfter(peer.applier().lastApplied()) && trust.quarantine().isEmpty()) {
+    if (index.isAfter(applier.lastApplied()) && trust.quarantine().isEmpty()) {
       quarantineBy(index, entry).ifPresent(it -> trust.announce(state.log().at(index), it));
     }
   }
@@ -54,16 +68,14 @@ public final class QuarantineGuard implements PeerFeature {
   @Override
   public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
     if (entry.kind() == LogEntry.Kind.STATE_REPAIR) {
-      peer.applier().setQuarantine(quarantineBy(index, entry));
+      applier.setQuarantine(quarantineBy(index, entry));
     } else if (entry.kind() == LogEntry.Kind.DIVERGENCE) {
-      peer.applier()
-          .setQuarantine(
-              peer.applier().runtime().quarantine().or(() -> quarantineBy(index, entry)));
+      applier.setQuarantine(applier.runtime().quarantine().or(() -> quarantineBy(index, entry)));
     } else {
       return;
     }
     // Every peer preserves its state, which a replay with a corrected handler would not reproduce.
-    peer.snapshots().takeSoon(index);
+    snapshots.takeSoon(index);
   }
 
   @Override
@@ -91,12 +103,11 @@ public final class QuarantineGuard implements PeerFeature {
     Optional<StateQuarantine> current = trust.quarantine();
     if (!current.equals(published)) {
       published = current;
-      peer.context()
-          .publish(
-              current.isPresent()
-                  ? new RaftEvent.StateQuarantined(
-                      state.group(), state.id(), current.get().description(state.group()))
-                  : new RaftEvent.StateRepaired(state.group(), state.id()));
+      context.publish(
+          current.isPresent()
+              ? new RaftEvent.StateQuarantined(
+                  state.group(), state.id(), current.get().description(state.group()))
+              : new RaftEvent.StateRepaired(state.group(), state.id()));
     }
   }
 
@@ -111,16 +122,13 @@ public final class QuarantineGuard implements PeerFeature {
   private void seekRepair(StateQuarantine quarantine, PeerId leader) {
     switch (quarantine.cause()) {
       case OUTVOTED, NO_MAJORITY ->
-          peer.outbox()
-              .sendNow(
-                  leader,
-                  new Outvoted(
-                      state.id(), state.term(), quarantine.equalAt(), quarantine.foundAt()));
+          outbox.sendNow(
+              leader,
+              new Outvoted(state.id(), state.term(), quarantine.equalAt(), quarantine.foundAt()));
       case REPLAY_DIFFERS -> state.requireSnapshot();
       case SUPERSEDED -> {
         // Wait for the peer's own snapshot, of which a copy is kept.
-        PeerSnapshots snapshots = peer.snapshots();
-        if (peer.applier().lastApplied().isAtLeast(quarantine.foundAt())
+        if (applier.lastApplied().isAtLeast(quarantine.foundAt())
             && (snapshots.includes(quarantine.foundAt()) || snapshots.whyNotTaken().isPresent())) {
           state.requireSnapshot();
         }

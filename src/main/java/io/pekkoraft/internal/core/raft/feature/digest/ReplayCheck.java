@@ -6,13 +6,15 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
@@ -39,7 +41,9 @@ public final class ReplayCheck implements PeerFeature {
   /** The next fingerprint waits this many times as long as the last took, to bound the cost. */
   private static final int DELAY_FACTOR = 100;
 
-  private final Peer peer;
+  private final PeerState state;
+  private final Applier<?> applier;
+  private final PeerSnapshots snapshots;
   private final PeerContext context;
   private final StateTrust trust;
   private final StateFingerprints fingerprints;
@@ -51,26 +55,34 @@ public final class ReplayCheck implements PeerFeature {
   record Saved(GroupId group, LogPosition position, StateFingerprint fingerprint) {}
 
   /** Starts to load the saved fingerprint if the peer has entries to replay. */
-  public ReplayCheck(Peer peer, StateFingerprints fingerprints) {
-    this.peer = peer;
-    this.context = peer.context();
-    this.trust = peer.trust();
+  public ReplayCheck(
+      PeerContext context,
+      PeerState state,
+      Applier<?> applier,
+      PeerSnapshots snapshots,
+      StateTrust trust,
+      StateFingerprints fingerprints) {
+    this.state = state;
+    this.applier = applier;
+    this.snapshots = snapshots;
+    this.context = context;
+    this.trust = trust;
     this.fingerprints = fingerprints;
     if (mayHaveSaved()) {
-      trust.beginReplay(peer.applier().lastApplied());
-      peer.snapshots().workers().writer().tell(new SnapshotWriter.LoadFingerprint());
+      trust.beginReplay(applier.lastApplied());
+      snapshots.workers().writer().tell(new SnapshotWriter.LoadFingerprint());
     }
   }
 
   private boolean mayHaveSaved() {
-    RaftLog log = peer.state().log();
+    RaftLog log = state.log();
     var formatEntries = new ArrayList<LogIndex>();
     log.forEach(LogEntry.Kind.FORMAT, (index, _) -> formatEntries.add(index));
     return context.diskState().isEmpty()
-        && !peer.state().isSnapshotLost()
-        && log.lastIndex().isAfter(peer.applier().lastApplied())
+        && !state.isSnapshotLost()
+        && log.lastIndex().isAfter(applier.lastApplied())
         && (!formatEntries.isEmpty()
-            || peer.applier().runtime().formatVersion() >= FormatVersions.OF_0_5_0);
+            || applier.runtime().formatVersion() >= FormatVersions.OF_0_5_0);
   }
 
   @Override
@@ -87,9 +99,9 @@ public final class ReplayCheck implements PeerFeature {
         loaded
             .content()
             .map(content -> RaftCbor.read(content, Saved.class))
-            .filter(it -> it.group().equals(peer.state().groupId()))
-            .filter(it -> it.position().index().isAfter(peer.applier().lastApplied()))
-            .filter(it -> peer.state().log().contains(it.position()));
+            .filter(it -> it.group().equals(state.groupId()))
+            .filter(it -> it.position().index().isAfter(applier.lastApplied()))
+            .filter(it -> state.log().contains(it.position()));
     expected.ifPresentOrElse(it -> trust.beginReplay(it.position().index()), trust::endReplay);
     continueApplying();
   }
@@ -140,12 +152,12 @@ public final class ReplayCheck implements PeerFeature {
       return;
     }
     long startNanos = context.nanoTime();
-    LogPosition position = peer.state().log().at(peer.applier().lastApplied());
+    LogPosition position = state.log().at(applier.lastApplied());
     fingerprints.compute(result -> {
       result
-          .map(it -> RaftCbor.write(new Saved(peer.state().groupId(), position, it)))
+          .map(it -> RaftCbor.write(new Saved(state.groupId(), position, it)))
           .map(content -> new SnapshotWriter.SaveFingerprint(Bytes.wrap(content)))
-          .ifPresent(peer.snapshots().workers().writer()::tell);
+          .ifPresent(snapshots.workers().writer()::tell);
       long tookNanos = context.nanoTime() - startNanos;
       delay = Duration.ofNanos(Math.max(MIN_DELAY.toNanos(), DELAY_FACTOR * tookNanos));
       isSaving = false;

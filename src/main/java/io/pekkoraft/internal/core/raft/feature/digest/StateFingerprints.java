@@ -2,8 +2,10 @@ package io.pekkoraft.internal.core.raft.feature.digest;
 
 import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
@@ -19,13 +21,20 @@ public final class StateFingerprints implements PeerFeature {
   /** A larger state has no fingerprint, because each peer would read that much for each one. */
   private static final long MAX_STATE_BYTES = 32 << 20;
 
-  private final Peer peer;
+  private final PeerContext context;
+  private final PeerState state;
+  private final Applier<?> applier;
+  private final PeerSnapshots snapshots;
 
   /** The writer answers in the order of the requests. */
   private final Deque<Consumer<Optional<StateFingerprint>>> waiting = new ArrayDeque<>();
 
-  public StateFingerprints(Peer peer) {
-    this.peer = peer;
+  public StateFingerprints(
+      PeerContext context, PeerState state, Applier<?> applier, PeerSnapshots snapshots) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
+    this.snapshots = snapshots;
   }
 
   @Override
@@ -42,8 +51,8 @@ public final class StateFingerprints implements PeerFeature {
    * include that command.
    */
   boolean areAvailable() {
-    return peer.applier().runtime().formatVersion() >= FormatVersions.OF_0_5_0
-        && !peer.state().log().isWithinSkip(peer.applier().lastApplied());
+    return applier.runtime().formatVersion() >= FormatVersions.OF_0_5_0
+        && !state.log().isWithinSkip(applier.lastApplied());
   }
 
   /**
@@ -51,12 +60,11 @@ public final class StateFingerprints implements PeerFeature {
    * thread. The result is empty if the state is too large or its format has no digest.
    */
   void compute(Consumer<Optional<StateFingerprint>> callback) {
-    Applier<?> applier = peer.applier();
     Object frozen;
     try {
-      frozen = peer.context().format().freeze(applier.machineState());
+      frozen = context.format().freeze(applier.machineState());
     } catch (RuntimeException e) {
-      peer.context()
+      context
           .peerEventLog()
           .log(
               Level.DEBUG,
@@ -68,7 +76,7 @@ public final class StateFingerprints implements PeerFeature {
     }
     long timers = applier.runtime().timers().digest();
     waiting.add(ofState -> callback.accept(ofState.map(it -> it.plus(timers))));
-    peer.snapshots()
+    snapshots
         .workers()
         .writer()
         .tell(new SnapshotWriter.Digest(applier.lastApplied(), frozen, MAX_STATE_BYTES));

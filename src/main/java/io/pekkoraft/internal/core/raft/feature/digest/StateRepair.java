@@ -9,14 +9,18 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
-import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.LeadershipRequest;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.ClientMessage;
@@ -45,7 +49,11 @@ public final class StateRepair implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckStateRepair();
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private final Peer peer;
+  private final PeerContext context;
+  private final Outbox outbox;
+  private final Applier<?> applier;
+  private final ApplyRetry applyRetry;
+  private final PeerSnapshots snapshots;
   private final PeerState state;
   private final StateTrust trust;
   private Optional<Attempt> attempt = Optional.empty();
@@ -62,10 +70,21 @@ public final class StateRepair implements PeerFeature {
     }
   }
 
-  public StateRepair(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
-    this.trust = peer.trust();
+  public StateRepair(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      Applier<?> applier,
+      ApplyRetry applyRetry,
+      PeerSnapshots snapshots,
+      StateTrust trust) {
+    this.context = context;
+    this.outbox = outbox;
+    this.applier = applier;
+    this.applyRetry = applyRetry;
+    this.snapshots = snapshots;
+    this.state = state;
+    this.trust = trust;
   }
 
   @Override
@@ -80,27 +99,27 @@ public final class StateRepair implements PeerFeature {
       request.replyTo().tell(StatusReply.error(refusal.get()));
       return;
     }
-    attempt = Optional.of(new Attempt(request.replyTo(), peer.snapshots().installedCount()));
+    attempt = Optional.of(new Attempt(request.replyTo(), snapshots.installedCount()));
     trust.setRepairSource(true);
     state.cancelSnapshotRequest();
-    peer.context().timers().startSingleTimer(CHECK, CHECK, TIMEOUT);
-    peer.context().actor().getSelf().tell(new SelfMessage.ContinueApplying());
+    context.timers().startSingleTimer(CHECK, CHECK, TIMEOUT);
+    context.actor().getSelf().tell(new SelfMessage.ContinueApplying());
   }
 
   private Optional<ChangeRefused> refusal() {
     if (attempt.isPresent()) {
       return refusal(Reason.IN_PROGRESS, "is already repairing the group. Wait for the result.");
-    } else if (peer.context().diskState().isPresent()) {
+    } else if (context.diskState().isPresent()) {
       return refusal(
           Reason.FAILED,
           "belongs to the event store, whose replicas the scrub compares and repairs.");
     } else if (!state.configuration().isVoter(state.id()) || state.hasIncarnationMismatch()) {
       return refusal(
           Reason.NO_SUCH_PEER, "is not a voter, so it cannot lead the repair. Choose a voter.");
-    } else if (state.isSnapshotLost() || peer.applyRetry().failedEntry().isPresent()) {
+    } else if (state.isSnapshotLost() || applyRetry.failedEntry().isPresent()) {
       return refusal(
           Reason.NOT_READY, "has lost its state or cannot apply its log. Choose another peer.");
-    } else if (peer.applier().runtime().formatVersion() < FormatVersions.OF_0_5_0) {
+    } else if (applier.runtime().formatVersion() < FormatVersions.OF_0_5_0) {
       return refusal(
           Reason.NOT_READY,
           "has not applied an entry of format version 10. Run `pekko-raft ctl upgrade finalize` if"
@@ -116,7 +135,7 @@ public final class StateRepair implements PeerFeature {
   @Override
   public void onPeerMessage(PeerMessage message) {
     if (message instanceof AppendEntries && trust.isRepairSource()) {
-      peer.outbox().sendNow(message.from(), new LeadershipRequest(state.id(), state.term()));
+      outbox.sendNow(message.from(), new LeadershipRequest(state.id(), state.term()));
     }
   }
 
@@ -170,8 +189,7 @@ public final class StateRepair implements PeerFeature {
 
   @Override
   public void onStateChanged() {
-    if (attempt.isPresent()
-        && attempt.get().installedSnapshots != peer.snapshots().installedCount()) {
+    if (attempt.isPresent() && attempt.get().installedSnapshots != snapshots.installedCount()) {
       fail(
           attempt.get(),
           Reason.OUTDATED,
@@ -183,14 +201,14 @@ public final class StateRepair implements PeerFeature {
   public void onWriteProgress() {
     if (attempt.isPresent() && attempt.get().isApplied) {
       LogPosition entry = attempt.get().entry.orElseThrow();
-      if (peer.snapshots().includesDurably(entry.index())) {
+      if (snapshots.includesDurably(entry.index())) {
         end(attempt.get(), StatusReply.success(entry));
       }
     }
   }
 
   private void onTimeout(Attempt current) {
-    Optional<String> snapshotFailure = peer.snapshots().whyNotTaken();
+    Optional<String> snapshotFailure = snapshots.whyNotTaken();
     if (!current.isApplied) {
       fail(
           current,
@@ -204,7 +222,7 @@ public final class StateRepair implements PeerFeature {
           Reason.FAILED,
           "cannot take the snapshot for the other peers: " + snapshotFailure.get());
     } else {
-      peer.context().timers().startSingleTimer(CHECK, CHECK, TIMEOUT);
+      context.timers().startSingleTimer(CHECK, CHECK, TIMEOUT);
     }
   }
 
@@ -221,7 +239,7 @@ public final class StateRepair implements PeerFeature {
   private void end(Attempt current, StatusReply<LogPosition> result) {
     attempt = Optional.empty();
     trust.setRepairSource(false);
-    peer.context().timers().cancel(CHECK);
+    context.timers().cancel(CHECK);
     current.replyTo.tell(result);
   }
 }
