@@ -90,7 +90,8 @@ class DownedMemberTest {
             .state()
             .members()
             .forall(member ->
-                member.equals(cluster.selfMember()) || member.status().equals(MemberStatus.down())));
+                member.equals(cluster.selfMember())
+                    || member.status().equals(MemberStatus.down())));
     QuorumFailureDetector.override(
         cluster.system().eventStream(), Map.of(victim.selfAddress().toString(), false));
     awaitUntil(() -> refusals.get() >= 5 || cluster.state().members().size() == 1);
