@@ -127,7 +127,11 @@ class ShardingOutageBenchmark {
         victim.allowExit();
         switch (fault) {
           case KILL -> victim.kill();
-          case TERM -> cluster.signal("TERM", victim.number());
+          case TERM -> {
+            cluster.signal("TERM", victim.number());
+            // Otherwise the sweep could end before the handover has begun.
+            awaitValue(() -> victim.get("/node"), response -> !response.isOk());
+          }
           case SILENT_HOST -> network.cut(List.of(victim), survivors);
         }
         var result = sweep(client);

@@ -832,6 +832,7 @@ class ArchitectureTest {
         .containsExactlyInAnyOrder(
             "ActorCell",
             "ActorRefWithCell",
+            "ClusterCoreDaemon",
             "InternalRecipientRef",
             "JacksonSerializer",
             "JournalProtocol",
@@ -839,6 +840,8 @@ class ArchitectureTest {
             "RecoveryPermitter",
             // The source does not name these. Methods of the types above return them.
             "Cell",
+            "Gossip",
+            "Reachability",
             "InternalActorRef");
   }
 

@@ -64,6 +64,14 @@ final class DowningMutants {
                 "(trustsAddresses && isSuperseded)",
                 "isSuperseded")),
         mutant(
+            "downing: nodes without a disk bootstrap a second cluster",
+            ONE_SIDE,
+            Scenario.JOINING_RULES,
+            edit(
+                "internal/cluster/placement/cluster/ClusterJoiner.java",
+                "!tables.isEmpty()",
+                "true")),
+        mutant(
             "downing: one voter grants a member's lease",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,

@@ -85,9 +85,11 @@ public final class StopDeadline extends AbstractActor {
   private static void halt(ActorSystem system, Duration margin, String actor) {
     var mayHalt = NODES_IN_JVM.get() == 1 && system.settings().JvmExitOnFatalError();
     var message =
-        "The actor %s is still running %s after this node was downed, and other nodes are about to"
-                .formatted(actor, SettingsReader.text(margin))
-            + " start it again. "
+        "The actor "
+            + actor
+            + " is still running "
+            + SettingsReader.text(margin)
+            + " after this node was downed, and other nodes are about to start it again. "
             + (mayHalt ? "The process therefore halts. " : "")
             + "If the actor needs more time to stop, raise pekko-raft.downing.stop-margin on all"
             + " nodes.";

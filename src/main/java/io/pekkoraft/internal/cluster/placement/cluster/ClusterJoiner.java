@@ -45,7 +45,6 @@ public final class ClusterJoiner {
 
   private final PekkoCluster cluster;
   private final ClusterFounder founder;
-  private final int replicas;
 
   private List<Address> joinTargets = List.of();
   private boolean areTargetsMembers;
@@ -55,26 +54,24 @@ public final class ClusterJoiner {
   /**
    * Creates the joiner for this node.
    *
-   * @param replicas the number of replicas that the groups of a new cluster get
    * @param wallMillis returns the wall-clock time in milliseconds, which is used for the timestamps
    *     of evictions
    * @param store stores the next version of the placement table in the placement group
    */
   public ClusterJoiner(
       PekkoCluster cluster,
-      int replicas,
       LongSupplier wallMillis,
       Function<PlacementTable, CompletionStage<?>> store) {
     this.founder = new ClusterFounder(cluster, wallMillis, store);
     this.cluster = cluster;
-    this.replicas = replicas;
   }
 
   public ClusterJoiner(
       PekkoCluster cluster,
+      int replicas,
       LongSupplier wallMillis,
       Function<PlacementTable, CompletionStage<?>> store) {
-    this(cluster, 1, wallMillis, store);
+    this(cluster, wallMillis, store);
   }
 
   /**
@@ -147,7 +144,7 @@ public final class ClusterJoiner {
    * placement group has committed that decision (see {@link ClusterFounder}). A missing table does
    * not prove that this is the first start, because the node may have lost its disk, or may have no
    * data directory. The first seed node therefore forms a cluster only after all seed nodes have
-   * reported that they have no table, and {@link #areDataDirsNew} is true.
+   * reported that they have no table.
    */
   private void followSeedNodes(NodeDirectory directory, long nowNanos) {
     var self = directory.self().address();
@@ -156,8 +153,7 @@ public final class ClusterJoiner {
     var members = reports.stream().filter(NodeReport::hasJoined).toList();
     var isFirstStart =
         reports.size() == seeds.size()
-            && reports.stream().map(NodeReport::table).allMatch(TableSummary.NONE::equals)
-            && areDataDirsNew(directory);
+            && reports.stream().map(NodeReport::table).allMatch(TableSummary.NONE::equals);
     if (!members.isEmpty()) {
       joinMembers(addresses(members), nowNanos);
     } else if (isFirstStart && seeds.indexOf(self) == 0) {
@@ -168,10 +164,10 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Returns true if no reachable data directory has a placement table, and these directories are
-   * enough for a majority of a group. Only then may a cluster be formed without the placement
-   * group. Nodes without a data directory prove nothing, because every restart makes them look new,
-   * and a table in their memory may have outlived all data.
+   * Returns true if this node knows of a data directory, and no reachable directory has a placement
+   * table. Only then may Cluster Bootstrap form a cluster. Nodes without a data directory prove
+   * nothing, because every restart makes them look new, and a table in their memory may have
+   * outlived all data.
    */
   private boolean areDataDirsNew(NodeDirectory directory) {
     var tables =
@@ -179,7 +175,7 @@ public final class ClusterJoiner {
             .filter(node -> node.dataDir().isPresent())
             .map(NodeReport::table)
             .toList();
-    return tables.size() > replicas / 2 && tables.stream().allMatch(TableSummary.NONE::equals);
+    return !tables.isEmpty() && tables.stream().allMatch(TableSummary.NONE::equals);
   }
 
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {

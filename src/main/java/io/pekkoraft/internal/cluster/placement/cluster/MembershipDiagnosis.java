@@ -81,14 +81,12 @@ public record MembershipDiagnosis(
   static String seedAdvice(PekkoCluster cluster) {
     if (cluster.usesBootstrap()) {
       return "Check that Cluster Bootstrap is started, and check its settings new-cluster-enabled"
-                 + " and required-contact-point-nr. Forming a new cluster also needs most of the"
-                 + " nodes that store data.";
+                 + " and required-contact-point-nr. The contact points must include a node that"
+                 + " stores data.";
     }
     return cluster.seedNodes().isEmpty()
         ? "Set pekko.cluster.seed-nodes, use Cluster Bootstrap, or join in the application's code."
         : "Check pekko.cluster.seed-nodes; forming a new cluster needs "
-            + (cluster.provider() == Provider.QUORUM
-                ? "all seed nodes, and most of the nodes that store data."
-                : "the first seed node.");
+            + (cluster.provider() == Provider.QUORUM ? "all seed nodes." : "the first seed node.");
   }
 }

@@ -21,17 +21,38 @@ public final class SeedNodes {
    *
    * @param replicas the number of replicas of each group
    * @throws IllegalArgumentException if {@code pekko.cluster.seed-nodes} names only this node, and
-   *     {@code replicas} is greater than 1 or this node stores no data
+   *     {@code replicas} is greater than 1, or if {@link #requireDiskOnFirstSeed} fails
    */
   public static void requireOtherSeedNode(ActorSystem<?> system, int replicas) {
     var seeds = system.settings().config().getStringList(SEED_NODES);
-    var role = system.settings().config().getString("pekko-raft.placement.role");
-    var self = Cluster.get(system).selfMember();
-    requireOtherSeedNode(seeds, self.address(), replicas, role.isEmpty() || self.hasRole(role));
+    requireOtherSeedNode(seeds, Cluster.get(system).selfAddress(), replicas);
+    if (PekkoCluster.of(system, "").provider() == PekkoCluster.Provider.QUORUM) {
+      var self = Cluster.get(system).selfMember();
+      var role = system.settings().config().getString("pekko-raft.placement.role");
+      requireDiskOnFirstSeed(seeds, self.address(), role.isEmpty() || self.hasRole(role));
+    }
   }
 
-  static void requireOtherSeedNode(
-      List<String> seeds, Address self, int replicas, boolean storesData) {
+  /**
+   * Rejects a first seed node that stores no data. Only the first seed node forms a cluster, and it
+   * needs a disk to tell a restart from the first start.
+   */
+  static void requireDiskOnFirstSeed(List<String> seeds, Address self, boolean storesData) {
+    if (!storesData
+        && !seeds.isEmpty()
+        && AddressFromURIString.parse(seeds.getFirst()).equals(self)) {
+      throw new IllegalArgumentException(
+          "This node, "
+              + self
+              + ", is the first seed node but stores no data, so it could form a second cluster"
+              + " after a restart. On each node, begin the list with a node that has the role in"
+              + " pekko-raft.placement.role: pekko.cluster.seed-nodes = [\"pekko://"
+              + self.system()
+              + "@STORING-HOST:PORT\", ...]");
+    }
+  }
+
+  static void requireOtherSeedNode(List<String> seeds, Address self, int replicas) {
     var isOnlySeedNode =
         !seeds.isEmpty() && seeds.stream().map(AddressFromURIString::parse).allMatch(self::equals);
     if (isOnlySeedNode && replicas > 1) {
@@ -43,16 +64,6 @@ public final class SeedNodes {
               + " nodes are expected (pekko-raft.placement.replicas). After a restart, this node"
               + " would form a cluster of its own and never find the others. List the first nodes"
               + " of the cluster in pekko.cluster.seed-nodes, in the same order on each node.");
-    }
-    if (isOnlySeedNode && !storesData) {
-      throw new IllegalArgumentException(
-          "pekko.cluster.seed-nodes names only this node, "
-              + self
-              + ", which stores no data. After a restart, this node would form a second cluster."
-              + " Add a node with the role in pekko-raft.placement.role on each node: "
-              + "pekko.cluster.seed-nodes += \"pekko://"
-              + self.system()
-              + "@HOST:PORT\"");
     }
   }
 }

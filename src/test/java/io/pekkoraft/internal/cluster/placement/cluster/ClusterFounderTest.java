@@ -36,7 +36,7 @@ class ClusterFounderTest {
   private static final NodeIncarnation SURVIVOR = incarnation(4);
 
   private final RecordingCluster cluster = new RecordingCluster();
-  private final ClusterJoiner joiner = new ClusterJoiner(cluster, 3, () -> 0, this::store);
+  private final ClusterJoiner joiner = new ClusterJoiner(cluster, () -> 0, this::store);
   private final SampleNode leader = node(1).leading(PlacementTable.GROUP).withTableVersion(2);
   private final SampleNode voter = node(2).withTableVersion(2);
   private PlacementTable table =

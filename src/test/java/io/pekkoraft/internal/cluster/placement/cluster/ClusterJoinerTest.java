@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final ClusterJoiner joiner =
-      new ClusterJoiner(cluster, 3, () -> 0, next -> new CompletableFuture<>());
+      new ClusterJoiner(cluster, () -> 0, next -> new CompletableFuture<>());
   private Optional<PlacementTable> table =
       Optional.of(
           tableWithDataDirs(3)
@@ -112,25 +112,19 @@ class ClusterJoinerTest {
   }
 
   @Test
-  @DisplayName("seed nodes without a disk form a cluster only when most disks are known to be new")
-  void seedsWithoutDisk() {
+  @DisplayName("nodes without a disk bootstrap a cluster only if the disks that they reach are new")
+  void bootstrapWithoutDisk() {
     table = Optional.empty();
-    var n1 = node(1).withoutTable().withoutDataDir();
-    var n2 = node(2).withoutTable().withoutDataDir();
-    var n3 = node(3).withoutTable().withoutDataDir();
-    var new4 = node(4).withoutTable();
-    var new5 = node(5).withoutTable();
+    var web4 = node(4).withoutTable().withoutDataDir();
+    var web5 = node(5).withoutTable().withoutDataDir();
+    var empty = node(1).withoutTable();
 
-    for (var directory :
-        List.of(
-            n1.seeing(n2, n3), n1.seeing(n2, n3, new4), n1.seeing(n2, n3, new4, new5, node(6)))) {
+    for (var directory : List.of(web4.seeing(web5), web4.seeing(web5, empty, node(2)))) {
       runForAMinute(directory);
-      assertThat(cluster.joins).containsOnly(nodes(2, 3));
       assertThat(cluster.bootstrapOnlyJoins).isTrue();
     }
 
-    runForAMinute(n1.seeing(n2, n3, new4, new5));
-    assertThat(cluster.joins).contains(nodes(1));
+    runForAMinute(web4.seeing(web5, empty));
     assertThat(cluster.bootstrapOnlyJoins).isFalse();
   }
 

@@ -2,9 +2,12 @@ package io.pekkoraft.internal.cluster.placement.cluster;
 
 import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.LongRun;
+import io.pekkoraft.internal.node.Node;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -109,6 +112,29 @@ class JoiningOverNodesTest {
     awaitOneCluster("n1", "n2", "n3", "n4");
     nodes.initAll();
     nodes.depositInEachAccount("n4", 2);
+  }
+
+  @Test
+  @LongRun
+  @DisplayName("by default, a node that restarts at once rejoins after its predecessor's eviction")
+  void quickRestart() throws Exception {
+    startThree("pekko-raft.downing.trust-refused-connections = off");
+    nodes.kill("n1");
+
+    nodes.start("n1");
+
+    awaitOneCluster("n1", "n2", "n3");
+    assertThat(Node.get(nodes.system("n2")).placement().evictions()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a first seed node without a disk does not start")
+  void firstSeedWithoutDisk() {
+    nodes = new ClusterNodes(directory, "");
+    nodes.configureSeedNodes();
+
+    assertThatThrownBy(() -> nodes.startWithoutDisk("n1"))
+        .hasMessageContaining("is the first seed node but stores no data");
   }
 
   @Test

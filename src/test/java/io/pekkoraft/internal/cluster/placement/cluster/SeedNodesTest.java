@@ -18,7 +18,7 @@ class SeedNodesTest {
       "a node that is its own only seed node is refused, because it would not find the others")
   void refusesOnlyItself() {
     for (var seeds : List.of(List.of(N1), List.of(N1, N1))) {
-      assertThatThrownBy(() -> SeedNodes.requireOtherSeedNode(seeds, SELF, 3, true))
+      assertThatThrownBy(() -> SeedNodes.requireOtherSeedNode(seeds, SELF, 3))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("pekko.cluster.seed-nodes")
           .hasMessageContaining(N1);
@@ -32,19 +32,27 @@ class SeedNodesTest {
   void acceptsOtherSeedNodes() {
     assertThatCode(
             () -> {
-              SeedNodes.requireOtherSeedNode(List.of(N1, N2), SELF, 3, true);
-              SeedNodes.requireOtherSeedNode(List.of(N2), SELF, 3, true);
-              SeedNodes.requireOtherSeedNode(List.of(N1), SELF, 1, true);
-              SeedNodes.requireOtherSeedNode(List.of(N1, N2), SELF, 1, false);
-              SeedNodes.requireOtherSeedNode(List.of(), SELF, 3, true);
+              SeedNodes.requireOtherSeedNode(List.of(N1, N2), SELF, 3);
+              SeedNodes.requireOtherSeedNode(List.of(N2), SELF, 3);
+              SeedNodes.requireOtherSeedNode(List.of(N1), SELF, 1);
+              SeedNodes.requireOtherSeedNode(List.of(), SELF, 3);
             })
         .doesNotThrowAnyException();
   }
 
   @Test
-  @DisplayName("a node without a disk is refused as its own only seed node, also with one replica")
-  void refusesOnlyItselfWithoutDisk() {
-    assertThatThrownBy(() -> SeedNodes.requireOtherSeedNode(List.of(N1), SELF, 1, false))
-        .hasMessageContaining("pekko.cluster.seed-nodes += ");
+  @DisplayName("a node without a disk is refused as the first seed node, but not as a later one")
+  void firstSeedNeedsDisk() {
+    for (var seeds : List.of(List.of(N1), List.of(N1, N2))) {
+      assertThatThrownBy(() -> SeedNodes.requireDiskOnFirstSeed(seeds, SELF, false))
+          .hasMessageContaining("pekko.cluster.seed-nodes = [");
+    }
+    assertThatCode(
+            () -> {
+              SeedNodes.requireDiskOnFirstSeed(List.of(N1, N2), SELF, true);
+              SeedNodes.requireDiskOnFirstSeed(List.of(N2, N1), SELF, false);
+              SeedNodes.requireDiskOnFirstSeed(List.of(), SELF, false);
+            })
+        .doesNotThrowAnyException();
   }
 }
