@@ -251,41 +251,4 @@ final class MembershipScenarios {
               "an unreachable new voter blocks no command");
         });
   }
-
-  /**
-   * The founding members of a group that has grown lose their disks at once, while they are members
-   * or after their removal. They must not bootstrap a second group, and can be added again.
-   */
-  static void foundersLoseDisks(long seed) {
-    simulation(seed % 4 < 2 ? 1 : 2, seed)
-        .run(cluster -> {
-          var founders = PeerId.sorted(cluster.peers());
-          var later = PeerId.setOf("q1", "q2", "q3");
-          var isRemovedFirst = seed % 2 == 0;
-          cluster.replicate(new Mark("before"), founders.size());
-          later.forEach(cluster::join);
-          cluster.admin().addVoters(later);
-          if (isRemovedFirst) {
-            cluster.admin().removePeers(founders);
-          }
-          cluster.replicate(new Mark("grown"), 3);
-          runForMillis(cluster, 500);
-          founders.forEach(cluster::loseDisk);
-          founders.forEach(cluster::isolate);
-          founders.forEach(cluster::start);
-          runForMillis(cluster, cluster.random().nextInt(2_000)); // The nodes reconnect.
-          cluster.heal();
-          runForMillis(cluster, 5_000);
-          for (var founder : founders) {
-            require(
-                cluster.status(founder).orElseThrow().role() == RaftStatus.Role.JOINING,
-                "a founding member with an empty disk bootstraps no second group");
-          }
-          if (!isRemovedFirst) {
-            cluster.admin().removePeers(founders);
-          }
-          cluster.admin().addVoters(founders);
-          cluster.replicate(new Mark("after"), 3 + founders.size());
-        });
-  }
 }

@@ -12,6 +12,7 @@ import io.pekkoraft.testkit.DisasterScenarios;
 import io.pekkoraft.testkit.DivergenceScenarios;
 import io.pekkoraft.testkit.DowningScenarios;
 import io.pekkoraft.testkit.FoundingScenarios;
+import io.pekkoraft.testkit.GrowthScenarios;
 import io.pekkoraft.testkit.HistoryScenarios;
 import io.pekkoraft.testkit.JournalScenarios;
 import io.pekkoraft.testkit.LeaderActorScenarios;
@@ -335,7 +336,7 @@ enum Scenario implements LongFunction<String> {
   REMOVED_LEADER(10, MembershipScenarios::removedLeader),
   UNKNOWN_CANDIDATE(20, MembershipScenarios::unknownCandidate),
   LOST_DISK(20, MembershipScenarios::lostDisk),
-  FOUNDERS_LOSE_DISKS(8, MembershipScenarios::foundersLoseDisks),
+  FOUNDERS_LOSE_DISKS(8, GrowthScenarios::foundersLoseDisks),
   DUPLICATE_GROUP(1, new UnitTests("core.raft.identity.DuplicateGroupTest")),
   OTHER_GROUP(10, MembershipScenarios::otherGroup),
   REMOVAL_NOTICE(10, MembershipScenarios::removalNotice),

@@ -93,6 +93,16 @@ class FoundingTest {
   }
 
   @Test
+  @DisplayName("founders that lose their disks at once do not duplicate a group that has grown")
+  void disksLostAfterGrowth() {
+    for (var founders = 1; founders <= 2; founders++) {
+      Simulation.of(Registers::new)
+          .peers(founders)
+          .overSeeds(SEEDS, GrowthScenarios::foundersLoseDisks);
+    }
+  }
+
+  @Test
   @DisplayName(
       "after the loss of a quorum, the surviving peer can force a new group that keeps its data")
   void newGroupIsForced() {
