@@ -136,7 +136,8 @@ final class Launcher {
       DataDirectory.create(dataDirectory());
       Files.deleteIfExists(file);
       try (var channel = DataDirectory.openPrivate(file, CREATE_NEW, WRITE)) {
-        channel.write(StandardCharsets.UTF_8.encode(page.formatted(url, fragment)));
+        channel.write(
+            StandardCharsets.UTF_8.encode(String.format(Locale.ROOT, page, url, fragment)));
       }
     } catch (IOException e) {
       throw new UncheckedIOException("it can't write " + file + ": " + e, e);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -42,8 +43,11 @@ public final class AdminSecret {
             ? "has " + length + " characters, but needs 16 to 512, not counting = at its end"
             : "may only have letters, digits and ._~+/-, and = at its end, on one line in UTF-8";
     throw new IllegalArgumentException(
-        "The admin token in %s %s. `openssl rand -hex 32` creates a valid token."
-            .formatted(source, violation));
+        String.format(
+            Locale.ROOT,
+            "The admin token in %s %s. `openssl rand -hex 32` creates a valid token.",
+            source,
+            violation));
   }
 
   /**

@@ -52,6 +52,8 @@ record StatusRedaction(boolean isActive) {
           Map.entry(
               Kind.STATE_NOT_SERIALIZABLE,
               "can't take snapshots, because its state does not survive serialization"),
+          Map.entry(Kind.STATE_DIVERGED, "reports that the states of the peers differ"),
+          Map.entry(Kind.STATE_MUTATED, "has a handler that changes the state in place"),
           Map.entry(Kind.TIMER_FAILED, "reports that the command of a timer has failed"),
           Map.entry(Kind.LEADER_ACTOR_FAILING, "cannot run a LeaderActor of the application"),
           Map.entry(Kind.DATA_DAMAGED, "A node has damaged data."),

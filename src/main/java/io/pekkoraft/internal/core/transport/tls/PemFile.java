@@ -12,6 +12,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -90,15 +91,21 @@ final class PemFile {
         .results()
         .filter(block -> block.group(1).endsWith(label))
         .map(block ->
-            "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n"
-                .formatted(block.group(1), block.group(2).strip().replaceAll("\\s*\\R\\s*", "\n")))
+            String.format(
+                Locale.ROOT,
+                "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n",
+                block.group(1),
+                block.group(2).strip().replaceAll("\\s*\\R\\s*", "\n")))
         .collect(Collectors.joining());
   }
 
   private static String fault(String blocks, String label) {
     return blocks.isEmpty()
-        ? "it has no block from -----BEGIN %1$s----- to -----END %1$s-----. Save it as PEM in UTF-8."
-            .formatted(label)
+        ? String.format(
+            Locale.ROOT,
+            "it has no block from -----BEGIN %1$s----- to -----END %1$s-----. Save it as PEM in"
+                + " UTF-8.",
+            label)
         : "its " + label + " block is corrupt, or in a format that is not supported.";
   }
 }
