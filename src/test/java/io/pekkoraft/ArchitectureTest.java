@@ -268,11 +268,11 @@ class ArchitectureTest {
   }
 
   @Test
-  @DisplayName("the library has at most 181 public types, and at most 110 in its stable packages")
+  @DisplayName("the library has at most 186 public types, and at most 110 in its stable packages")
   void sizeOfTheApi() {
     var packages = publicTypes().stream().map(JavaClass::getPackageName).toList();
 
-    assertThat(packages).hasSizeLessThanOrEqualTo(181).containsAll(STABLE_PACKAGES);
+    assertThat(packages).hasSizeLessThanOrEqualTo(186).containsAll(STABLE_PACKAGES);
     assertThat(packages).filteredOn(STABLE_PACKAGES::contains).hasSizeLessThanOrEqualTo(110);
   }
 

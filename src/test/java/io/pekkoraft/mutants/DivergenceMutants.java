@@ -103,12 +103,28 @@ final class DivergenceMutants {
                 "} else if (!trust.mayStore()) {",
                 "} else if (false) {")),
         mutant(
-            "a peer whose replay differs does not ask for a snapshot",
+            "a peer whose replay differs overlooks a repair",
             RULE,
-            Scenario.ROLLING_CHANGED_HANDLER,
+            Scenario.ONE_CHANGED_HANDLER,
             edit(
                 "internal/core/raft/feature/digest/QuarantineGuard.java",
-                "case REPLAY_DIFFERS -> state.requireSnapshot();",
-                "case REPLAY_DIFFERS -> {}")));
+                "trust.hasFailedReplay() ? hasCommittedRepair()",
+                "trust.hasFailedReplay() ? false")),
+        mutant(
+            "a peer whose replay differs gives up its log without a repair",
+            RULE,
+            Scenario.ONE_CHANGED_HANDLER,
+            edit(
+                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "trust.hasFailedReplay() ? hasCommittedRepair()",
+                "trust.hasFailedReplay() ? true")),
+        mutant(
+            "an outvoted peer can be removed",
+            RULE,
+            Scenario.OUTVOTED_LEADER,
+            edit(
+                "internal/core/raft/leader/LeaderMembership.java",
+                ".forEach(this::requireDispensable);",
+                ";")));
   }
 }

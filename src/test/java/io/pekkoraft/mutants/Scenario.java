@@ -347,7 +347,7 @@ enum Scenario implements LongFunction<String> {
   NO_MAJORITY(3, DivergenceScenarios::noMajority),
   UNSAVED_QUARANTINE(3, DivergenceScenarios::quarantineWithoutSnapshot),
   CHANGED_HANDLER(3, DivergenceScenarios::changedHandlerOnAllPeers),
-  ROLLING_CHANGED_HANDLER(3, DivergenceScenarios::changedHandlerOnePeerAtATime),
+  ONE_CHANGED_HANDLER(3, DivergenceScenarios::changedHandlerOnOnePeer),
   LOST_END(10, RepairScenarios::lostEnd),
   FORGOTTEN_TERM(10, RepairScenarios::forgottenTerm),
   CRASH_DURING_REPAIR(10, RepairScenarios::crashDuringRepair),

@@ -8,6 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
@@ -119,10 +120,27 @@ public final class DivergenceScenarios {
           cluster.restart(wrong);
           assertThat(feesServed(cluster, till)).containsExactly(Till.FEE);
           assertThat(cluster.awaitLeader()).isNotEqualTo(wrong);
+
+          // The group remembers the difference, and keeps the peer, also while that peer is down.
+          cluster.crash(wrong);
+          cluster.restart(cluster.awaitLeader());
+          cluster.runFor(SETTLE);
+          var version = cluster.members().orElseThrow().version();
+          var removal =
+              cluster
+                  .admin()
+                  .change(
+                      cluster.awaitLeader(),
+                      new MembershipChange(
+                          PeerId.setOf(), PeerId.setOf(wrong.value()), PeerId.setOf(), version));
+          cluster.await("the removal has ended", () -> removal.get().isPresent());
+          assertThat(removal.get().orElseThrow().isError()).as("the removal is refused").isTrue();
+          assertThat(removal.get().orElseThrow().getError()).hasMessageContaining("repair-state");
           assertThat(cluster.explain(cluster.awaitLeader()).orElseThrow().problems())
               .anyMatch(it ->
                   it.kind() == Problem.Kind.STATE_DIVERGED && it.peer().equals(Optional.of(wrong)));
 
+          cluster.start(wrong);
           repair(cluster, cluster.others(wrong).getFirst());
           requireFeesEverywhere(cluster, till, Till.FEE);
           assertThat(cluster.disk(wrong).snapshots().keptAside()).isPresent();
@@ -245,8 +263,8 @@ public final class DivergenceScenarios {
     cluster.peers().forEach(cluster::restart);
   }
 
-  /** The same release, one killed peer at a time: each takes over the acknowledged state. */
-  public static void changedHandlerOnePeerAtATime(long seed) {
+  /** One killed peer restarts with a changed handler. It keeps its log until the repair. */
+  public static void changedHandlerOnOnePeer(long seed) {
     Till.run(
         seed,
         3,
@@ -254,12 +272,14 @@ public final class DivergenceScenarios {
         (cluster, till) -> {
           charge(cluster);
           cluster.runFor(SETTLE);
-          for (var peer : cluster.peers()) {
-            till.setFee(peer, CHANGED_FEE);
-            cluster.restart(peer);
-            assertThat(feesServed(cluster, till)).containsExactly(Till.FEE);
-            cluster.runFor(SETTLE);
-          }
+          var changed = cluster.awaitLeader();
+          till.setFee(changed, CHANGED_FEE);
+          cluster.restart(changed);
+          assertThat(feesServed(cluster, till)).containsExactly(Till.FEE);
+          cluster.runFor(SETTLE);
+          assertThat(quarantined(cluster)).containsExactly(changed);
+
+          repair(cluster, cluster.awaitLeader());
           requireFeesEverywhere(cluster, till, Till.FEE);
         });
   }

@@ -50,9 +50,9 @@ class DivergenceTest {
   }
 
   @Test
-  @DisplayName("a peer whose replay differs takes over the acknowledged state from its leader")
-  void changedHandlerOnePeerAtATime() {
-    overSeeds(4, DivergenceScenarios::changedHandlerOnePeerAtATime);
+  @DisplayName("a peer whose replay differs waits for a repair, while the others serve")
+  void changedHandlerOnOnePeer() {
+    overSeeds(4, DivergenceScenarios::changedHandlerOnOnePeer);
   }
 
   @Test

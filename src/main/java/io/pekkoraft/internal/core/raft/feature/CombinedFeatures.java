@@ -66,6 +66,13 @@ final class CombinedFeatures implements PeerFeature {
   }
 
   @Override
+  public Optional<String> whyIndispensable(PeerId member) {
+    return Stream.of(features)
+        .flatMap(feature -> feature.whyIndispensable(member).stream())
+        .findFirst();
+  }
+
+  @Override
   public boolean avoidsAsLeader(PeerId follower) {
     return Stream.of(features).anyMatch(feature -> feature.avoidsAsLeader(follower));
   }

@@ -75,8 +75,7 @@ public final class PeerFeatures {
     this.diskStall = new DiskStallDetector(context, state, peer.persistence());
     this.fingerprints = new StateFingerprints(context, state, peer.applier(), peer.snapshots());
     this.quarantine =
-        new QuarantineGuard(
-            context, state, peer.outbox(), peer.applier(), peer.snapshots(), peer.trust());
+        new QuarantineGuard(context, state, peer.applier(), peer.snapshots(), peer.trust());
     this.stateRepair =
         new StateRepair(
             context,
@@ -141,7 +140,8 @@ public final class PeerFeatures {
     var applier = peer.applier();
     var replicator = leader.replicator();
     var transfer = leader.transfer();
-    var digests = new LeaderDigests(context, state, peer.trust(), consistencyCheck, leader);
+    var digests =
+        new LeaderDigests(context, state, applier, peer.trust(), consistencyCheck, leader);
     var fullDisks = new FullDisks(context, state, replicator, leader.successors(), transfer);
     var all =
         withCommonFeatures(

@@ -305,9 +305,19 @@ public final class LeaderMembership implements KnownPeers {
       var next = nextConfiguration(currentChange.orElseThrow());
       requireQuorum(next, PeerId.setOf());
       catchingUp.keySet().forEach(this::requireFit);
+      currentChange.orElseThrow().change().removed().forEach(this::requireDispensable);
       append(next);
     } catch (ChangeRefused refusal) {
       giveUp(refusal);
+    }
+  }
+
+  private void requireDispensable(PeerId member) {
+    var reason = successors.whyIndispensable(member);
+    if (reason.isPresent()) {
+      throw new ChangeRefused(
+          ChangeRefused.Reason.NOT_READY,
+          member + " cannot be removed, so the members are unchanged. " + reason.get());
     }
   }
 

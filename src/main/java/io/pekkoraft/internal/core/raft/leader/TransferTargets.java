@@ -79,6 +79,11 @@ public final class TransferTargets {
     return features.get().whyUnfit(follower);
   }
 
+  /** See {@link PeerFeature#whyIndispensable}. */
+  Optional<String> whyIndispensable(PeerId member) {
+    return features.get().whyIndispensable(member);
+  }
+
   private boolean isFit(PeerId voter) {
     return whyUnfit(voter).isEmpty();
   }

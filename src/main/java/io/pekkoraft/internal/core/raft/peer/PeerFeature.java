@@ -90,6 +90,13 @@ public interface PeerFeature {
   }
 
   /**
+   * Returns the reason why {@code member} must not be removed from the group. Called on the leader.
+   */
+  default Optional<String> whyIndispensable(PeerId member) {
+    return Optional.empty();
+  }
+
+  /**
    * Returns the reason why this peer cannot serve clients, if the problem is one that waiting for
    * an election would not solve. The reason is included in the error with which the peer redirects
    * a client.

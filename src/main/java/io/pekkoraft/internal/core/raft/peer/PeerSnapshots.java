@@ -478,7 +478,9 @@ public final class PeerSnapshots {
   }
 
   private boolean cannotApply() {
-    return applyRetry.failedEntry().isPresent() || state.isSnapshotLost();
+    return applyRetry.failedEntry().isPresent()
+        || state.isSnapshotLost()
+        || trust.hasFailedReplay();
   }
 
   /**

@@ -43,7 +43,7 @@ public final class StateTrust {
   }
 
   private Optional<StateQuarantine> established() {
-    return failedReplay.isPresent() ? failedReplay : applier.runtime().quarantine();
+    return failedReplay.isPresent() ? failedReplay : applier.runtime().differences().own();
   }
 
   /** Returns whether reads and subscribers may be answered from the state. */
@@ -69,6 +69,11 @@ public final class StateTrust {
    */
   public boolean mayLead() {
     return isRepairSource || established().isEmpty();
+  }
+
+  /** Returns whether applying has stopped, because a replay gave another state. */
+  public boolean hasFailedReplay() {
+    return failedReplay.isPresent() && !isRepairSource;
   }
 
   boolean mayApply() {

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
@@ -11,6 +13,8 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
@@ -34,8 +38,9 @@ import java.util.function.BiFunction;
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
  *            elapsed:8 wall-clock:8 session-time:8 count:4 timer* extension?
- *   extension := format-version:4 quarantine count:4 failed-timer*
+ *   extension := format-version:4 quarantine count:4 outvoted* count:4 failed-timer*
  *   quarantine := 0:1 | 1:1 cause:1 equal-at:8 found-at:8 was-leader:1
+ *   outvoted := peer (modified UTF-8) equal-at:8 different-at:8
  *   failed-timer := name (modified UTF-8) fired-at:8 wall-clock:8 reason (modified UTF-8)
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
@@ -74,13 +79,19 @@ final class RuntimeStateFormat {
     }
     if (state.formatVersion() >= FormatVersions.OF_0_5_0) {
       out.writeInt(state.formatVersion());
-      out.writeBoolean(state.quarantine().isPresent());
-      if (state.quarantine().orElse(null)
+      out.writeBoolean(state.differences().own().isPresent());
+      if (state.differences().own().orElse(null)
           instanceof StateQuarantine(var cause, var equalAt, var foundAt, var wasLeader)) {
         out.writeByte(cause.ordinal());
         out.writeLong(equalAt.value());
         out.writeLong(foundAt.value());
         out.writeBoolean(wasLeader);
+      }
+      out.writeInt(state.differences().outvoted().size());
+      for (var outvoted : state.differences().outvoted()) {
+        out.writeUTF(outvoted.peer().value());
+        out.writeLong(outvoted.equalAt().value());
+        out.writeLong(outvoted.differentAt().value());
       }
       out.writeInt(state.timers().failures().all().size());
       for (var failure : state.timers().failures().all()) {
@@ -116,6 +127,7 @@ final class RuntimeStateFormat {
     }
     var formatVersion = FormatVersions.OF_0_4_0;
     var quarantine = Optional.<StateQuarantine>empty();
+    var outvoted = new ArrayList<KnownDifferences.Outvoted>();
     if (layout > SnapshotContent.VERSION_OF_0_4_0) {
       formatVersion = in.readInt();
       var refusal = FormatVersions.SUPPORTED.refusal("The snapshot", formatVersion);
@@ -133,6 +145,11 @@ final class RuntimeStateFormat {
                     in.readBoolean()));
       }
       for (var left = in.readInt(); left > 0; left--) {
+        outvoted.add(
+            new KnownDifferences.Outvoted(
+                PeerId.of(in.readUTF()), LogIndex.of(in.readLong()), LogIndex.of(in.readLong())));
+      }
+      for (var left = in.readInt(); left > 0; left--) {
         timers =
             timers.withFailure(
                 new TimerFailures.Failure(
@@ -148,7 +165,7 @@ final class RuntimeStateFormat {
         lastPublished,
         hasLegacyRules,
         formatVersion,
-        quarantine);
+        new KnownDifferences(List.copyOf(outvoted), quarantine));
   }
 
   private static Timer readTimer(DataInputStream in) throws IOException {

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
@@ -68,7 +69,8 @@ public final class SnapshotContent {
     readSessions(data);
     var runtime = RuntimeStateFormat.read(data, layout);
     var restored = restoredAt.map(runtime::withRestoredAt).orElse(runtime);
-    writeHeader(new SessionTable().encode(), restored, out);
+    // All restored peers have this one state, so no difference remains.
+    writeHeader(new SessionTable().encode(), restored.withDifferences(KnownDifferences.NONE), out);
     in.transferTo(out);
     out.flush();
   }

@@ -264,13 +264,6 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Reply {}
 
   /**
-   * Tells the leader that the sender's state is outside an agreeing majority. The follower repeats
-   * the message until it is repaired.
-   */
-  record Outvoted(PeerId from, Term term, LogIndex equalAt, LogIndex differentAt)
-      implements FromMember {}
-
-  /**
    * Asks the leader to transfer leadership to the sender, from which the group is to be repaired.
    */
   record LeadershipRequest(PeerId from, Term term) implements FromMember {}

@@ -63,7 +63,6 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("release-log/1", PeerMessage.ReleaseLog.class),
           Map.entry("state-digest-reply/1", PeerMessage.StateDigestReply.class),
           Map.entry("state-report/1", PeerMessage.StateReport.class),
-          Map.entry("outvoted/1", PeerMessage.Outvoted.class),
           Map.entry("leadership-request/1", PeerMessage.LeadershipRequest.class),
           Map.entry("avoid-as-leader/1", PeerMessage.AvoidAsLeader.class),
           Map.entry("disk-nearly-full/1", PeerMessage.DiskNearlyFull.class),

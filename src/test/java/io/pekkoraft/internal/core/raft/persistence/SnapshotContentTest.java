@@ -1,4 +1,9 @@
 package io.pekkoraft.internal.core.raft.persistence;
+import java.util.List;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
+import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
+import io.pekkoraft.PeerId;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -147,6 +152,23 @@ class SnapshotContentTest {
     assertThat(state.runtime().version()).isEqualTo(2);
     assertThat(state.runtime().restoredAt()).isEqualTo(LogIndex.of(99));
     assertThat(SessionTable.decode(state.sessions()).size()).isZero();
+  }
+
+  @Test
+  @DisplayName("a snapshot keeps the known differences between states, and its restored copy does not")
+  void differences() throws IOException {
+    var quarantine = new StateQuarantine(StateQuarantine.Cause.OUTVOTED, LogIndex.of(3), LogIndex.of(5), true);
+    var outvoted = new KnownDifferences.Outvoted(PeerId.of("p1"), LogIndex.of(3), LogIndex.of(5));
+    var known = new KnownDifferences(List.of(outvoted), Optional.of(quarantine));
+    var runtime = RuntimeState.INITIAL.withFormatVersion(10).withDifferences(known);
+    var content = new ByteArrayOutputStream();
+    SnapshotContent.write(new Applier.CapturedState(LogPosition.ORIGIN, "the state", new SessionTable().encode(), runtime), FORMAT, content);
+    var copy = new ByteArrayOutputStream();
+
+    SnapshotContent.copyAsRestored(new ByteArrayInputStream(content.toByteArray()), Optional.empty(), copy);
+
+    assertThat(SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(content.toByteArray())).runtime().differences()).isEqualTo(known);
+    assertThat(SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray())).runtime().differences()).isEqualTo(KnownDifferences.NONE);
   }
 
   @Test

@@ -127,7 +127,6 @@ class EveryMessageTest {
         new SelfMessage.EntriesNotRead(1),
         new PeerMessage.StateReport(
             P2, TERM, incarnationOf(P2), LogIndex.of(1), StateFingerprint.of(7)),
-        new PeerMessage.Outvoted(P2, TERM, LogIndex.ZERO, LogIndex.of(1)),
         new PeerMessage.LeadershipRequest(P2, TERM),
         new SnapshotProgress.FingerprintLoaded(Optional.empty()),
         new SelfMessage.SaveFingerprint(),

@@ -130,7 +130,6 @@ class RaftSerializerTest {
         new PeerMessage.ReleaseLog(P1, TERM, LogIndex.of(70_002)),
         new PeerMessage.StateReport(
             P1, TERM, INCARNATION, LogIndex.of(70_002), new StateFingerprint(-7, Map.of(-3L, 4L))),
-        new PeerMessage.Outvoted(P1, TERM, LogIndex.of(7), LogIndex.of(70_002)),
         new PeerMessage.LeadershipRequest(P1, TERM),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),

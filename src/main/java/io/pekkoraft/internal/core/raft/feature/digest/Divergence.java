@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
@@ -30,6 +31,13 @@ record Divergence(
 
   LogEntry toEntry(Term term) {
     return new LogEntry(term, LogEntry.Kind.DIVERGENCE, Bytes.wrap(RaftCbor.write(this)));
+  }
+
+  /** Returns what {@code peer} knows after it has applied this entry. */
+  KnownDifferences addTo(KnownDifferences known, StateHolder peer) {
+    var peers =
+        outvoted.stream().map(it -> new KnownDifferences.Outvoted(it.peer(), equalAt, differentAt));
+    return known.plus(peers.toList(), quarantineOf(peer));
   }
 
   Optional<StateQuarantine> quarantineOf(StateHolder peer) {

@@ -12,16 +12,16 @@ import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Outvoted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateReport;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts.Difference;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The leader's part in detecting peers whose state machine states have diverged. The leader appends
@@ -34,29 +34,29 @@ import java.util.TreeMap;
  * does not contain their data, so it could not repair them. The event store's scrub does that.
  */
 public final class LeaderDigests implements PeerFeature {
-  /** How long a follower counts as outvoted after it has last said so. */
-  private static final Duration OUTVOTED_FOR = Duration.ofSeconds(2);
-
   private final PeerContext context;
   private final PeerState state;
+  private final Applier<?> applier;
   private final StateTrust trust;
   private final ConsistencyCheck check;
   private final Replicator replicator;
   private final LeadershipTransfer transfer;
   private final HeartbeatSender heartbeats;
   private final StateDigestComparison comparison;
-  private final SortedMap<PeerId, OutvotedFollower> outvoted = new TreeMap<>();
 
-  private record OutvotedFollower(Difference difference, long heardAtNanos) {}
+  /** The followers that have asked for a snapshot, which an unfit follower would not receive. */
+  private final Set<PeerId> needingSnapshot = new TreeSet<>();
 
   public LeaderDigests(
       PeerContext context,
       PeerState state,
+      Applier<?> applier,
       StateTrust trust,
       ConsistencyCheck check,
       LeaderParts leader) {
     this.context = context;
     this.state = state;
+    this.applier = applier;
     this.trust = trust;
     this.check = check;
     this.replicator = leader.replicator();
@@ -70,7 +70,6 @@ public final class LeaderDigests implements PeerFeature {
   @Override
   public void addHandlers(Handlers handlers) {
     handlers.add(StateReport.class, this::compare);
-    handlers.add(Outvoted.class, it -> recordOutvoted(it.from(), it.equalAt(), it.differentAt()));
   }
 
   @Override
@@ -81,7 +80,7 @@ public final class LeaderDigests implements PeerFeature {
   @Override
   public void onPeerMessage(PeerMessage message) {
     if (message instanceof PeerMessage.SnapshotRequest) {
-      outvoted.remove(message.from()); // An unfit follower would not receive the snapshot.
+      needingSnapshot.add(message.from());
     }
   }
 
@@ -92,9 +91,6 @@ public final class LeaderDigests implements PeerFeature {
 
   @Override
   public void onHeartbeat() {
-    outvoted
-        .values()
-        .removeIf(it -> context.nanoTime() - it.heardAtNanos() > OUTVOTED_FOR.toNanos());
     quarantineOutvoted();
     if (check.isDue() && !transfer.isUnderWay()) {
       check.noOpAppended();
@@ -126,7 +122,7 @@ public final class LeaderDigests implements PeerFeature {
 
   private boolean mayStillReport(PeerId voter) {
     return voter.equals(state.id())
-        || replicator.followers().recentlyHeard().contains(voter) && !outvoted.containsKey(voter);
+        || replicator.followers().recentlyHeard().contains(voter) && !known().isOutvoted(voter);
   }
 
   private void append(Divergence divergence) {
@@ -134,22 +130,17 @@ public final class LeaderDigests implements PeerFeature {
     replicator.sendNewEntriesToAll();
     comparison.decided(divergence, index);
     divergence
-        .outvoted()
-        .forEach(it -> recordOutvoted(it.peer(), divergence.equalAt(), divergence.differentAt()));
-    divergence
         .quarantineOf(StateHolder.of(state))
         .ifPresent(it -> trust.announce(state.log().at(index), it));
   }
 
-  private void recordOutvoted(PeerId peer, LogIndex equalAt, LogIndex differentAt) {
-    outvoted.put(
-        peer, new OutvotedFollower(new Difference(peer, equalAt, differentAt), context.nanoTime()));
+  private KnownDifferences known() {
+    return applier.runtime().differences();
   }
 
-  /** Forgets all differences, because the entry at {@code index} replaces the followers' states. */
+  /** Forgets all reports, because the entry at {@code index} replaces the followers' states. */
   void repairAppended(LogIndex index) {
     comparison.restartAt(index);
-    outvoted.clear();
   }
 
   @Override
@@ -162,20 +153,26 @@ public final class LeaderDigests implements PeerFeature {
 
   @Override
   public Optional<String> whyUnfit(PeerId follower) {
-    return outvoted.containsKey(follower)
+    return whyIndispensable(follower).filter(_ -> !needingSnapshot.contains(follower));
+  }
+
+  @Override
+  public Optional<String> whyIndispensable(PeerId member) {
+    return known().isOutvoted(member)
         ? Optional.of(
-            "Its state differs from that of other peers. Run `pekko-raft ctl repair-state` first.")
+            "Its state differs from that of other peers, and may be the only right one. Run"
+                + " `pekko-raft ctl repair-state` first.")
         : Optional.empty();
   }
 
   /** Returns one {@code Difference} for each current follower whose state is known to differ. */
   public List<Difference> differences() {
-    var known =
+    var all =
         context.diskState().isPresent()
             ? comparison.differences().stream()
-            : outvoted.values().stream().map(OutvotedFollower::difference);
-    return known
-        .filter(difference -> replicator.followers().contains(difference.follower()))
+            : known().outvoted().stream()
+                .map(it -> new Difference(it.peer(), it.equalAt(), it.differentAt()));
+    return all.filter(difference -> replicator.followers().contains(difference.follower()))
         .toList();
   }
 }

@@ -4,7 +4,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
@@ -12,38 +11,37 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Outvoted;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * Applies the entries that quarantine or release this peer's state, and keeps a quarantined peer
  * from leading and answering. {@link StateTrust} has the rules.
  *
- * <p>A quarantined peer still votes, stores entries and applies them. The group therefore tolerates
- * as many failures as before, and an operator can still choose this peer's state.
+ * <p>A quarantined peer still votes, stores entries and applies them. It therefore still counts
+ * toward a quorum, and an operator can still choose this peer's state.
  */
 public final class QuarantineGuard implements PeerFeature {
   private final PeerContext context;
-  private final Outbox outbox;
   private final Applier<?> applier;
   private final PeerSnapshots snapshots;
   private final PeerState state;
   private final StateTrust trust;
   private Optional<StateQuarantine> published = Optional.empty();
+  private LogIndex searchedThrough = LogIndex.ZERO;
 
   public QuarantineGuard(
       PeerContext context,
       PeerState state,
-      Outbox outbox,
       Applier<?> applier,
       PeerSnapshots snapshots,
       StateTrust trust) {
     this.context = context;
-    this.outbox = outbox;
     this.applier = applier;
     this.snapshots = snapshots;
     this.state = state;
@@ -68,9 +66,10 @@ public final class QuarantineGuard implements PeerFeature {
   @Override
   public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
     if (entry.kind() == LogEntry.Kind.STATE_REPAIR) {
-      applier.setQuarantine(quarantineBy(index, entry));
+      applier.setDifferences(new KnownDifferences(List.of(), quarantineBy(index, entry)));
     } else if (entry.kind() == LogEntry.Kind.DIVERGENCE) {
-      applier.setQuarantine(applier.runtime().quarantine().or(() -> quarantineBy(index, entry)));
+      applier.setDifferences(
+          Divergence.of(entry).addTo(applier.runtime().differences(), StateHolder.of(state)));
     } else {
       return;
     }
@@ -111,29 +110,37 @@ public final class QuarantineGuard implements PeerFeature {
     }
   }
 
+  /** A quarantined state is given up only for one that an operator has chosen. */
   @Override
   public void onPeerMessage(PeerMessage message) {
-    if (message instanceof AppendEntries && !trust.isRepairSource() && !state.needsSnapshot()) {
-      trust.quarantine().ifPresent(it -> seekRepair(it, message.from()));
+    if (!trust.mayLead()
+        && message instanceof AppendEntries
+        && (trust.hasFailedReplay() ? hasCommittedRepair() : isSupersededAndPreserved())) {
+      state.requireSnapshot();
     }
   }
 
-  /** An outvoted state waits for the operator's choice. Any other is replaced by the leader's. */
-  private void seekRepair(StateQuarantine quarantine, PeerId leader) {
-    switch (quarantine.cause()) {
-      case OUTVOTED, NO_MAJORITY ->
-          outbox.sendNow(
-              leader,
-              new Outvoted(state.id(), state.term(), quarantine.equalAt(), quarantine.foundAt()));
-      case REPLAY_DIFFERS -> state.requireSnapshot();
-      case SUPERSEDED -> {
-        // Wait for the peer's own snapshot, of which a copy is kept.
-        if (applier.lastApplied().isAtLeast(quarantine.foundAt())
-            && (snapshots.includes(quarantine.foundAt()) || snapshots.whyNotTaken().isPresent())) {
-          state.requireSnapshot();
-        }
+  /** Searches the entries that a peer with a failed replay does not apply. */
+  private boolean hasCommittedRepair() {
+    searchedThrough = searchedThrough.max(applier.lastApplied());
+    while (state.log().committed().isAfter(searchedThrough)) {
+      if (state.log().entry(searchedThrough.next()).kind() == LogEntry.Kind.STATE_REPAIR) {
+        return true;
       }
+      searchedThrough = searchedThrough.next();
     }
+    return false;
+  }
+
+  /** A superseded peer first takes its own snapshot, of which a copy is kept. */
+  private boolean isSupersededAndPreserved() {
+    return applier
+        .runtime()
+        .differences()
+        .own()
+        .filter(it -> it.cause() == StateQuarantine.Cause.SUPERSEDED)
+        .filter(it -> snapshots.includes(it.foundAt()) || snapshots.whyNotTaken().isPresent())
+        .isPresent();
   }
 
   public Optional<Problem> problem() {

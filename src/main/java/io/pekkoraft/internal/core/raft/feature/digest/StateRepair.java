@@ -215,7 +215,8 @@ public final class StateRepair implements PeerFeature {
           Reason.TIMED_OUT,
           "could not lead a quorum within "
               + TIMEOUT.toSeconds()
-              + " s. Start a majority of the voters.");
+              + " s. Either no majority of the voters is running, or its log lacks entries that"
+              + " only quarantined voters have: start the other voters.");
     } else if (snapshotFailure.isPresent()) {
       fail(
           current,

@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.core.raft.feature.repair;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.LogPosition;
@@ -111,7 +112,7 @@ public final class LogRenewal {
             start,
             captured.machineState(),
             new SessionTable().encode(),
-            captured.runtime().withRestoredAt(start.index())),
+            captured.runtime().withRestoredAt(start.index()).withDifferences(KnownDifferences.NONE)),
         ConfigurationFormat.encode(identity.group(), members));
   }
 

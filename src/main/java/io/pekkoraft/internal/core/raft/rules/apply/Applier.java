@@ -179,9 +179,8 @@ public final class Applier<State> {
     return runtime;
   }
 
-  /** Sets or removes the mark that keeps the current state from being served. */
-  public void setQuarantine(Optional<StateQuarantine> quarantine) {
-    runtime = runtime.withQuarantine(quarantine);
+  public void setDifferences(KnownDifferences differences) {
+    runtime = runtime.withDifferences(differences);
   }
 
   /**

@@ -7,7 +7,6 @@ import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
-import java.util.Optional;
 
 /**
  * The replicated state that the library maintains on behalf of a state machine, apart from the
@@ -29,7 +28,7 @@ import java.util.Optional;
  *     release 0.3.0 of this library, and must therefore be applied by the rules of that release
  * @param formatVersion the group's {@linkplain FormatVersions format version}, which only a {@code
  *     FORMAT} entry raises. The peers store and send nothing that requires a newer version
- * @param quarantine present if the state must not be served. This is the only component that may
+ * @param differences the findings about states that differ. This is the only component that may
  *     differ between peers
  */
 public record RuntimeState(
@@ -41,7 +40,7 @@ public record RuntimeState(
     LogIndex lastPublished,
     boolean hasLegacyRules,
     int formatVersion,
-    Optional<StateQuarantine> quarantine) {
+    KnownDifferences differences) {
   public static final RuntimeState INITIAL =
       new RuntimeState(
           EntryTimestamp.ZERO,
@@ -52,7 +51,7 @@ public record RuntimeState(
           LogIndex.ZERO,
           false,
           FormatVersions.OF_0_4_0,
-          Optional.empty());
+          KnownDifferences.NONE);
 
   /**
    * Returns a copy whose time is advanced to the timestamp of the next entry.
@@ -72,7 +71,7 @@ public record RuntimeState(
         lastPublished,
         hasLegacyRules,
         formatVersion,
-        quarantine);
+        differences);
   }
 
   public RuntimeState withTimers(TimerTable changed) {
@@ -85,7 +84,7 @@ public record RuntimeState(
         lastPublished,
         hasLegacyRules,
         formatVersion,
-        quarantine);
+        differences);
   }
 
   public RuntimeState withVersion(int raised) {
@@ -98,7 +97,7 @@ public record RuntimeState(
         lastPublished,
         hasLegacyRules,
         formatVersion,
-        quarantine);
+        differences);
   }
 
   public RuntimeState withRestoredAt(LogIndex index) {
@@ -111,7 +110,7 @@ public record RuntimeState(
         lastPublished,
         hasLegacyRules,
         formatVersion,
-        quarantine);
+        differences);
   }
 
   RuntimeState withLastPublished(LogIndex index) {
@@ -124,7 +123,7 @@ public record RuntimeState(
         index,
         hasLegacyRules,
         formatVersion,
-        quarantine);
+        differences);
   }
 
   public RuntimeState withLegacyRules(boolean inEffect) {
@@ -137,7 +136,7 @@ public record RuntimeState(
         lastPublished,
         inEffect,
         formatVersion,
-        quarantine);
+        differences);
   }
 
   public RuntimeState withFormatVersion(int raised) {
@@ -150,10 +149,10 @@ public record RuntimeState(
         lastPublished,
         hasLegacyRules,
         raised,
-        quarantine);
+        differences);
   }
 
-  RuntimeState withQuarantine(Optional<StateQuarantine> changed) {
+  public RuntimeState withDifferences(KnownDifferences changed) {
     return new RuntimeState(
         stamp,
         sessionMillis,

@@ -51,10 +51,9 @@ public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt, b
           case REPLAY_DIFFERS ->
               "replaying its log up to index "
                   + foundAt
-                  + " gave a different state than it had before its restart. It waits for a"
-                  + " leader's state. If a handler was changed, start the former release again, and"
-                  + " raise StateMachine.version() with the change. To accept the replayed state of"
-                  + " a peer instead, run "
+                  + " gave a different state than it had before its restart. If a handler was"
+                  + " changed, start the former release again, and raise StateMachine.version()"
+                  + " with the change. Otherwise choose the peer with the right state, and run "
                   + repair
                   + " (docs/raft/troubleshooting.md#states-differ)";
         };
