@@ -86,6 +86,9 @@ public interface SnapshotFormat<State> {
    * were read from a snapshot or produced by commands. The peer calls this method on a background
    * thread, with the object that {@link #freeze} has returned.
    *
+   * <p>Peers do not compare their digests while they run releases with different versions of this
+   * format's class, or with different fields in the state's classes.
+   *
    * <p>If the output of {@link #write} depends only on the content of the state, an implementation
    * can return {@link #digestOfBytes}. Do not use that method if {@link #write} iterates over a
    * {@code HashMap} or a {@code Set.of}, because the iteration order can differ between peers.
