@@ -91,7 +91,7 @@ class CommandLineDocTest {
   void examplesPrintDocumentedOutput() throws IOException {
     var config =
         ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
-            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.parseResources("no-orderly-stop.conf"))
             .withFallback(ConfigFactory.load());
     var kit = ActorTestKit.create("command-line", config);
     try {

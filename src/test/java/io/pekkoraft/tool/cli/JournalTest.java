@@ -52,7 +52,7 @@ class JournalTest {
                     "64 KiB",
                     "pekko-raft.snapshots.keep-size",
                     10))
-            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.parseResources("no-orderly-stop.conf"))
             .withFallback(ConfigFactory.load());
     var kit = ActorTestKit.create("journal-cli", config);
     try {
@@ -231,7 +231,7 @@ class JournalTest {
   private static GroupId writeWithSinglePeer(Path directory) throws Exception {
     var config =
         ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
-            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.parseResources("no-orderly-stop.conf"))
             .withFallback(ConfigFactory.load());
     var kit = ActorTestKit.create("survivor", config);
     try {

@@ -101,7 +101,7 @@ class SalvageTest {
     var kit =
         ActorTestKit.create(
             ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
-                .withFallback(ConfigFactory.load("long-timeouts.conf")));
+                .withFallback(ConfigFactory.load("no-orderly-stop.conf")));
     try {
       var group = RaftGroup.spawn(kit.system(), "words", PeerId.setOf("n1"), Words::new);
       var text = "";
