@@ -15,6 +15,7 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
+import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
@@ -263,7 +264,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   public SnapshotFormat<ObservedState<S>> snapshotFormat(Serialization serialization) {
     format = machine.snapshotFormat(serialization);
     codec = new PekkoCommandCodec(serialization);
-    mutations = MutationCheck.forTests(machine, format, oracles.states()::mutated);
+    mutations = SampledMutationCheck.forTests(machine, format, oracles.states()::mutated);
     Deserializer.of(serialization).reportChangedValuesTo(oracles.states()::valueChanged);
     oracles.states().requireRestorable(machine.emptyState(), format);
     return new SnapshotFormat<>() {

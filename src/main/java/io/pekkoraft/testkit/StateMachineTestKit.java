@@ -15,6 +15,7 @@ import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
@@ -89,7 +90,7 @@ public final class StateMachineTestKit<State> {
     this.serialization = SerializationExtension.get(system);
     this.codec = new PekkoCommandCodec(serialization);
     this.format = (SnapshotFormat<Object>) machine.snapshotFormat(serialization);
-    this.mutations = MutationCheck.forTests(machine, format, description -> {});
+    this.mutations = SampledMutationCheck.forTests(machine, format, description -> {});
     this.applier =
         new Applier<>(
             new Recording(machine), codec, state -> Applier.isChangedInPlace(format, state));

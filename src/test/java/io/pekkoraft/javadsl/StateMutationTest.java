@@ -15,6 +15,7 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
 import io.pekkoraft.testkit.Simulation;
 import io.pekkoraft.testkit.StateMachineTestKit;
@@ -143,7 +144,7 @@ class StateMutationTest {
 
   private MutationCheck check(LongSupplier nanoTime) {
     var format = SnapshotFormat.serialized(SerializationExtension.get(kit.system()));
-    return MutationCheck.of(new Shops(), format, nanoTime, _ -> {});
+    return SampledMutationCheck.of(new Shops(), format, nanoTime, _ -> {});
   }
 
   @Test

@@ -69,8 +69,8 @@ final class SessionMutants {
             Scenario.EXPIRING_SESSIONS,
             edit(
                 "internal/core/raft/peer/Peer.java",
-                "context::isChangedInPlace);",
-                "context::isChangedInPlace);"
+                "context::isChangedInPlace, mutations);",
+                "context::isChangedInPlace, mutations);"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),
             edit(
                 "internal/core/raft/rules/apply/Applier.java",

@@ -177,13 +177,13 @@ final class TimerMutants {
     var transfer = "internal/core/raft/feature/leaderactor/FailingActorTransfer.java";
     return Stream.of(
         mutant(
-            "a failed timer is reported although it has succeeded since",
+            "a failed timer is reported although it was started again",
             "own: the status names failed timers",
             Scenario.FAILING_TIMER,
             edit(
-                "internal/core/raft/feature/timer/FailedTimers.java",
-                "failures.remove(TimerEntry.of(entry).name());",
-                "")),
+                "internal/core/raft/rules/time/TimerTable.java",
+                "failures.without(name)",
+                "failures")),
         mutant(
             "leadership returns to a preferred leader whose actor has failed",
             moves,

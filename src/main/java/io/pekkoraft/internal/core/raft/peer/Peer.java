@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.slf4j.event.Level;
 
 /**
  * Creates and holds the components that all roles of a peer share, such as its persistent state,
@@ -105,7 +107,15 @@ public final class Peer {
                     .priorities()
                     .rank(state.id(), state.configuration().voters()));
 
-    this.applier = new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace);
+    var mutations =
+        SampledMutationCheck.of(
+            setup.machine(),
+            context.format(),
+            context::nanoTime,
+            description ->
+                peerEventLog.log(Level.ERROR, "has a faulty state machine. {}", description));
+    this.applier =
+        new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace, mutations);
 
     this.trust = new StateTrust(state, applier);
     this.readReplies = new ReadReplies(context, state, applier, trust);

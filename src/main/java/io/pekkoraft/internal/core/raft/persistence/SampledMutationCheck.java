@@ -1,11 +1,11 @@
-package io.pekkoraft.internal.core.raft.rules.apply;
+package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.digest.StateImage;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -14,14 +14,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a handler that changes the state in place. If a handler adds to a list of the state and
- * then throws, for example, its caller sees a failure although the change stays.
- *
- * <p>The state is digested before and after a call, unless its declared types are immutable. Calls
- * are skipped as needed to keep the cost near 1% of one processor. Peers may therefore check
- * different calls, so the check only reports: it never changes whether a command takes effect.
+ * Detects mutations by digesting the state before and after a call, unless its declared types are
+ * immutable. Calls are skipped as needed to keep the cost near 1% of one processor. Peers may
+ * therefore check different calls, so the check only reports: it never changes whether a command
+ * takes effect.
  */
-public final class MutationCheck {
+public final class SampledMutationCheck implements MutationCheck {
   private static final long MAX_STATE_BYTES = 256 << 10;
 
   /** A hundred times the processor time of a check, for each byte of the state and in addition. */
@@ -34,23 +32,19 @@ public final class MutationCheck {
 
   private static final long PAUSE_AFTER_FAILURE_NANOS = 60_000_000_000L;
 
-  private final @Nullable SnapshotFormat<Object> format;
+  private final SnapshotFormat<Object> format;
   private final LongSupplier nanoTime;
   private final Consumer<String> listener;
   private long notBeforeNanos;
   private @Nullable Class<?> immutableClass;
   private Optional<String> found = Optional.empty();
 
-  private MutationCheck(
-      @Nullable SnapshotFormat<Object> format, LongSupplier nanoTime, Consumer<String> listener) {
+  private SampledMutationCheck(
+      SnapshotFormat<Object> format, LongSupplier nanoTime, Consumer<String> listener) {
     this.format = format;
     this.nanoTime = nanoTime;
     this.listener = listener;
     this.notBeforeNanos = nanoTime.getAsLong() - MAX_SAVED_NANOS;
-  }
-
-  public static MutationCheck none() {
-    return new MutationCheck(null, () -> 0, _ -> {});
   }
 
   /**
@@ -70,8 +64,8 @@ public final class MutationCheck {
             .filter(method -> method.getName().equals("snapshotFormat"))
             .anyMatch(method -> method.getDeclaringClass() != StateMachine.class);
     return hasOwnFormat
-        ? none()
-        : new MutationCheck((SnapshotFormat<Object>) format, nanoTime, listener);
+        ? MutationCheck.none()
+        : new SampledMutationCheck((SnapshotFormat<Object>) format, nanoTime, listener);
   }
 
   /** Like {@link #of}, for a test without a real clock. Only large states skip calls. */
@@ -81,22 +75,12 @@ public final class MutationCheck {
     return of(machine, format, () -> nanos[0] += 2_000_000, listener);
   }
 
-  /** Returns the description of the first mutation that was detected. */
+  @Override
   public Optional<String> found() {
     return found;
   }
 
-  public Optional<Problem> problem() {
-    return found.map(
-        text -> Problem.of(Problem.Kind.STATE_MUTATED, "has a faulty state machine. " + text));
-  }
-
-  /**
-   * Calls a handler. If the handler changes {@code state} and throws, the exception is replaced by
-   * one that names the field.
-   *
-   * @param request the command or query that the handler receives
-   */
+  @Override
   public <T> T call(Object state, Object request, Supplier<T> handler) {
     StateImage<Object> before = imageOf(state);
     if (before == null) {
@@ -119,8 +103,7 @@ public final class MutationCheck {
   }
 
   private @Nullable StateImage<Object> imageOf(Object state) {
-    SnapshotFormat<Object> digests = format;
-    if (digests == null || state.getClass() == immutableClass) {
+    if (state.getClass() == immutableClass) {
       return null;
     }
     long now = nanoTime.getAsLong();
@@ -130,7 +113,7 @@ public final class MutationCheck {
     try {
       StateImage<Object> image =
           ApplicationCode.call(
-              () -> new StateImage<>(state, it -> digests.digest(it, MAX_STATE_BYTES)));
+              () -> new StateImage<>(state, it -> format.digest(it, MAX_STATE_BYTES)));
       if (!image.mayChange()) {
         immutableClass = state.getClass();
         return null;
