@@ -1,21 +1,20 @@
 package io.pekkoraft.internal.core.raft.persistence;
-import java.util.List;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
-import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
-import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
-import io.pekkoraft.PeerId;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
@@ -27,6 +26,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -155,20 +155,35 @@ class SnapshotContentTest {
   }
 
   @Test
-  @DisplayName("a snapshot keeps the known differences between states, and its restored copy does not")
+  @DisplayName(
+      "a snapshot keeps the known differences between states, and its restored copy does not")
   void differences() throws IOException {
-    var quarantine = new StateQuarantine(StateQuarantine.Cause.OUTVOTED, LogIndex.of(3), LogIndex.of(5), true);
+    var quarantine =
+        new StateQuarantine(StateQuarantine.Cause.OUTVOTED, LogIndex.of(3), LogIndex.of(5), true);
     var outvoted = new KnownDifferences.Outvoted(PeerId.of("p1"), LogIndex.of(3), LogIndex.of(5));
     var known = new KnownDifferences(List.of(outvoted), Optional.of(quarantine));
     var runtime = RuntimeState.INITIAL.withFormatVersion(10).withDifferences(known);
     var content = new ByteArrayOutputStream();
-    SnapshotContent.write(new Applier.CapturedState(LogPosition.ORIGIN, "the state", new SessionTable().encode(), runtime), FORMAT, content);
+    SnapshotContent.write(
+        new Applier.CapturedState(
+            LogPosition.ORIGIN, "the state", new SessionTable().encode(), runtime),
+        FORMAT,
+        content);
     var copy = new ByteArrayOutputStream();
 
-    SnapshotContent.copyAsRestored(new ByteArrayInputStream(content.toByteArray()), Optional.empty(), copy);
+    SnapshotContent.copyAsRestored(
+        new ByteArrayInputStream(content.toByteArray()), Optional.empty(), copy);
 
-    assertThat(SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(content.toByteArray())).runtime().differences()).isEqualTo(known);
-    assertThat(SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray())).runtime().differences()).isEqualTo(KnownDifferences.NONE);
+    assertThat(
+            SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(content.toByteArray()))
+                .runtime()
+                .differences())
+        .isEqualTo(known);
+    assertThat(
+            SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray()))
+                .runtime()
+                .differences())
+        .isEqualTo(KnownDifferences.NONE);
   }
 
   @Test

@@ -1,5 +1,4 @@
 package io.pekkoraft.internal.core.raft.feature.repair;
-import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.LogPosition;
@@ -11,6 +10,7 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.log.EntryList;
 import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
@@ -112,7 +112,10 @@ public final class LogRenewal {
             start,
             captured.machineState(),
             new SessionTable().encode(),
-            captured.runtime().withRestoredAt(start.index()).withDifferences(KnownDifferences.NONE)),
+            captured
+                .runtime()
+                .withRestoredAt(start.index())
+                .withDifferences(KnownDifferences.NONE)),
         ConfigurationFormat.encode(identity.group(), members));
   }
 
