@@ -305,6 +305,8 @@ public record Problem(
      * to take longer than {@code pekko-raft.event-store.scrub.interval}.
      */
     SCRUB_LATE(Severity.WARNING),
+    /** The nodes differ in a setting that should be the same on all nodes. */
+    SETTINGS_DIFFER(Severity.WARNING),
     /**
      * The archive (the continuous backup) has an upload or a check that fails, has a warning, or
      * has failed its restore drill (a test restore).
