@@ -290,7 +290,12 @@ public final class RaftAdmin {
             status(),
             (members, statuses) -> {
               var votersToConfirm = new TreeSet<>(members.configuration().allVoters());
-              votersToConfirm.removeAll(lost);
+              // A peer that answers is not lost, and may know that it has applied the entry.
+              votersToConfirm.removeIf(
+                  peer ->
+                      lost.contains(peer)
+                          && !(statuses.containsKey(peer)
+                              && statuses.get(peer).lastApplied().isAtLeast(index)));
               votersToConfirm.forEach(peer -> requireNotApplied(peer, statuses.get(peer), index));
               return Done.done();
             })

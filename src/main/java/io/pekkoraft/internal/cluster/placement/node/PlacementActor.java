@@ -271,9 +271,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
     var clock = ClusterClock.get(context.getSystem());
-    this.joiner =
-        new ClusterJoiner(
-            setup.cluster(), setup.replicas(), () -> clock.read().millis(), this::storeTable);
+    this.joiner = new ClusterJoiner(setup.cluster(), () -> clock.read().millis(), this::storeTable);
     this.roster = new NodeRoster(setup.cluster());
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
