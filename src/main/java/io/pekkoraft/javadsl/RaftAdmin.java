@@ -291,11 +291,10 @@ public final class RaftAdmin {
             (members, statuses) -> {
               var votersToConfirm = new TreeSet<>(members.configuration().allVoters());
               // A peer that answers is not lost, and may know that it has applied the entry.
-              votersToConfirm.removeIf(
-                  peer ->
-                      lost.contains(peer)
-                          && !(statuses.containsKey(peer)
-                              && statuses.get(peer).lastApplied().isAtLeast(index)));
+              votersToConfirm.removeIf(peer ->
+                  lost.contains(peer)
+                      && !(statuses.containsKey(peer)
+                          && statuses.get(peer).lastApplied().isAtLeast(index)));
               votersToConfirm.forEach(peer -> requireNotApplied(peer, statuses.get(peer), index));
               return Done.done();
             })
