@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.core.common.jackson;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
@@ -107,13 +106,6 @@ public final class DeclaredType {
    */
   public byte[] write(Object value) throws IOException {
     return writer.writeValueAsBytes(wrapped(value));
-  }
-
-  /**
-   * Like {@link #write(Object)}, but writes to the given generator, which may produce any format.
-   */
-  public void write(Object value, JsonGenerator out) throws IOException {
-    writer.writeValue(out, wrapped(value));
   }
 
   private List<Object> wrapped(Object value) throws NotSerializableException {

@@ -278,6 +278,7 @@ final class AnnotatedValues {
     return new Property(isOnProperty ? annotations : "", name, value);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
   private void declare(String template, Object... arguments) {
     declarations.append(String.format(template, arguments)).append('\n');
   }
