@@ -66,14 +66,6 @@ public final class ClusterJoiner {
     this.cluster = cluster;
   }
 
-  public ClusterJoiner(
-      PekkoCluster cluster,
-      int replicas,
-      LongSupplier wallMillis,
-      Function<PlacementTable, CompletionStage<?>> store) {
-    this(cluster, wallMillis, store);
-  }
-
   /**
    * Joins or forms a cluster, or retries the last attempt, if such a step is due. Call this method
    * several times a second.
