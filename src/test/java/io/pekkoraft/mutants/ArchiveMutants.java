@@ -165,7 +165,7 @@ final class ArchiveMutants {
             "expiry does not wait for the retention",
             STAYS,
             Scenario.ARCHIVE_EXPIRY,
-            in("ArchiveExpiry", ">= settings.retention().toMillis()", ">= 0")),
+            in("ArchiveExpiry", ">= retention.toMillis()", ">= 0")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,

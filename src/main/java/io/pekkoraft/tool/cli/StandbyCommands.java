@@ -83,7 +83,6 @@ final class StandbyCommands {
    * This class also runs such a restore.
    */
   static final class Nodes {
-    private static final Duration DEFAULT_ERASE_WITHIN = Duration.ofDays(7);
     private static final long MEMORY_BYTES = 64 << 20;
 
     @Option(
@@ -114,9 +113,9 @@ final class StandbyCommands {
         paramLabel = "TIME",
         converter = TimeSpan.class,
         description =
-            "The time within which the standby removes deleted data from its files. Pass the"
-                + " cluster's value of pekko-raft.event-store.erase-within. Requires --follow."
-                + " Default: 7d.")
+            "The time within which the standby removes deleted data from its files, if that is"
+                + " to be shorter than the cluster's pekko-raft.event-store.erase-within. Requires"
+                + " --follow.")
     private Duration eraseWithin;
 
     @Mixin private Location coordination;
@@ -201,7 +200,8 @@ final class StandbyCommands {
                   count == null ? directories.size() : count,
                   target,
                   follows ? Optional.empty() : Optional.of(end),
-                  eraseWithin == null ? DEFAULT_ERASE_WITHIN : eraseWithin))
+                  Optional.ofNullable(eraseWithin),
+                  Optional.empty()))
           .toList();
     }
 

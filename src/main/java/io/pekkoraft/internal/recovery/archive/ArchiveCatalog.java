@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
@@ -45,6 +46,8 @@ import java.util.Optional;
  *     The list is empty only before the first segment
  * @param times the time ranges in which the timestamps of writes are reliable enough for a restore
  * @param inventory the base backups, the gaps, and the state of the {@link BackgroundTasks}
+ * @param eraseWithinMillis the cluster's {@code event-store.erase-within}, which a standby adopts.
+ *     Empty in a segment of version 0.4.0
  */
 record ArchiveCatalog(
     int format,
@@ -55,7 +58,8 @@ record ArchiveCatalog(
     long elapsedMillis,
     List<GenerationStart> generations,
     @JsonProperty("timeline") TrustedTimes times,
-    ArchiveInventory inventory) {
+    ArchiveInventory inventory,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> eraseWithinMillis) {
 
   /**
    * The start of an archive generation. The generation contains the segments from number {@code
@@ -77,7 +81,8 @@ record ArchiveCatalog(
         0,
         List.of(),
         TrustedTimes.EMPTY,
-        ArchiveInventory.EMPTY);
+        ArchiveInventory.EMPTY,
+        Optional.empty());
   }
 
   /**
@@ -143,12 +148,30 @@ record ArchiveCatalog(
 
   ArchiveCatalog withOverrides(long count) {
     return new ArchiveCatalog(
-        format, count, end, positions, bytes, elapsedMillis, generations, times, inventory);
+        format,
+        count,
+        end,
+        positions,
+        bytes,
+        elapsedMillis,
+        generations,
+        times,
+        inventory,
+        eraseWithinMillis);
   }
 
   ArchiveCatalog with(ArchiveInventory changed) {
     return new ArchiveCatalog(
-        format, overrides, end, positions, bytes, elapsedMillis, generations, times, changed);
+        format,
+        overrides,
+        end,
+        positions,
+        bytes,
+        elapsedMillis,
+        generations,
+        times,
+        changed,
+        eraseWithinMillis);
   }
 
   /**
@@ -188,6 +211,7 @@ record ArchiveCatalog(
   ArchiveCatalog after(
       ArchiveGeneration generation,
       int newFormat,
+      ArchivePeriods periods,
       ArchiveSegment segment,
       int size,
       TrustedTimes newTimes,
@@ -210,7 +234,8 @@ record ArchiveCatalog(
         elapsed,
         List.copyOf(kept),
         newTimes.withoutRangesBefore(first),
-        inventory.afterSegment(newEnd, elapsed));
+        inventory.afterSegment(newEnd, elapsed),
+        Optional.of(periods.eraseWithinMillis()));
   }
 
   /**

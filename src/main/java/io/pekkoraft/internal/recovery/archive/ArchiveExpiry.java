@@ -65,11 +65,11 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
    * Returns how long the next expiry is overdue according to the wall clock, for a warning in the
    * archive's status. Returns zero if the expiry is not overdue by more than an hour.
    */
-  static Duration delay(ArchiveCatalog catalog, ArchiveSettings settings, Instant now) {
+  static Duration delay(ArchiveCatalog catalog, Duration retention, Instant now) {
     return catalog.inventory().bases().stream()
         .skip(1)
         .findFirst()
-        .map(next -> Duration.between(next.time().plus(settings.retention()), now))
+        .map(next -> Duration.between(next.time().plus(retention), now))
         .filter(delay -> delay.compareTo(MAX_GRACE) > 0)
         .orElse(Duration.ZERO);
   }
@@ -91,10 +91,10 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
    * empty if there is no such backup, or if nothing older is left to expire.
    */
   private Optional<BaseBackup> oldestNeeded(ArchiveCatalog catalog) {
+    var retention = archiver.periods().retention();
     return catalog.chains().stream()
         .map(BackupChain::base)
-        .filter(
-            it -> catalog.elapsedMillis() - it.elapsedMillis() >= settings.retention().toMillis())
+        .filter(it -> catalog.elapsedMillis() - it.elapsedMillis() >= retention.toMillis())
         .filter(it -> it.drill() != BaseBackup.DrillResult.FAILED)
         .reduce((older, newer) -> newer)
         .filter(it ->

@@ -60,18 +60,13 @@ final class ArchiveHealth {
         problem.or(() -> status.refusal().map(Throwable::getMessage)),
         status.refusal().isPresent(),
         status.lastDrill(),
-        catalog
-            .map(it -> warnings(it, archiver.reportedDamage(), settings, times.now()))
-            .orElse(List.of()));
+        catalog.map(it -> warnings(it, archiver, settings, times.now())).orElse(List.of()));
   }
 
   private static List<String> warnings(
-      ArchiveCatalog catalog,
-      Optional<ArchiveDamage> reported,
-      ArchiveSettings settings,
-      Instant now) {
+      ArchiveCatalog catalog, Archiver archiver, ArchiveSettings settings, Instant now) {
     var warnings = new ArrayList<String>();
-    reported.map(ArchiveDamage::reason).ifPresent(warnings::add);
+    archiver.reportedDamage().map(ArchiveDamage::reason).ifPresent(warnings::add);
     catalog
         .inventory()
         .lastLoss()
@@ -89,7 +84,7 @@ final class ArchiveHealth {
           "The archive's scrub takes longer than a week to check the whole archive, so damage is"
               + " found later than intended. Raise pekko-raft.event-store.copy-rate.");
     }
-    var delay = ArchiveExpiry.delay(catalog, settings, now);
+    var delay = ArchiveExpiry.delay(catalog, archiver.periods().retention(), now);
     if (!delay.isZero()) {
       warnings.add(
           "The archive's expiry is "

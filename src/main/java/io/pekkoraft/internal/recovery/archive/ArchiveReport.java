@@ -23,6 +23,7 @@ import java.util.Optional;
  *     archiver) that the node's current process has started
  * @param isWriting true if the node is the archiver and has written {@code lastSeen} itself
  * @param problem the reason why the node's last attempt to write to the archive failed
+ * @param periods empty if the node runs version 0.4.0
  */
 record ArchiveReport(
     String location,
@@ -30,7 +31,8 @@ record ArchiveReport(
     @JsonProperty("place") LastSeenSegment.IdentityMatch identityMatch,
     @JsonProperty("writer") Optional<String> archiverId,
     boolean isWriting,
-    Optional<Problem> problem) {
+    Optional<Problem> problem,
+    Optional<ArchivePeriods> periods) {
 
   /**
    * Describes why a round of the archiver failed.

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.replica.Mutations;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -112,6 +113,13 @@ public final class ArchiveTail implements RestoreSource {
 
   private ArchiveCatalog catalog() {
     return planner.catalog();
+  }
+
+  /** Returns the cluster's {@code erase-within}, or empty if the archive does not record it. */
+  public Optional<Duration> eraseWithin() {
+    return Optional.ofNullable(planner)
+        .flatMap(it -> it.catalog().eraseWithinMillis())
+        .map(Duration::ofMillis);
   }
 
   @Override

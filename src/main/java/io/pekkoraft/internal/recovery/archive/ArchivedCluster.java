@@ -24,6 +24,9 @@ interface ArchivedCluster {
    */
   int format();
 
+  /** Returns the periods that this node is configured with. */
+  ArchivePeriods periods();
+
   /**
    * Returns true if this node leads the first event group and should therefore write the archive.
    * That node is called the archiver. If two nodes both consider themselves the archiver, the node

@@ -184,6 +184,8 @@ final class Archiver implements BackgroundJob {
   /** The status that is published to other threads. Only {@link #step} replaces it. */
   private volatile ArchiverStatus status;
 
+  private volatile PeriodsInEffect periods;
+
   /**
    * The most recent report of a damaged object, or null if there has been no report or the report
    * has been {@linkplain #dismiss dismissed}.
@@ -304,6 +306,7 @@ final class Archiver implements BackgroundJob {
     this.elapsed = new ElapsedTime(nanoTime, interval);
     this.uploads = new UploadPlanner(archive, cluster, environment, elapsed);
     this.status = ArchiverStatus.atStart(nanoTime.getAsLong());
+    this.periods = PeriodsInEffect.of(cluster.periods(), nanoTime.getAsLong());
   }
 
   /**
@@ -368,6 +371,7 @@ final class Archiver implements BackgroundJob {
   }
 
   private Next onReports(List<ArchiveReport> all) {
+    periods = periods.after(cluster.periods(), all, nanoTime.getAsLong());
     if (!cluster.isArchiver()) {
       endGeneration();
       followArchiver(all);
@@ -815,6 +819,10 @@ final class Archiver implements BackgroundJob {
     return status;
   }
 
+  PeriodsInEffect periods() {
+    return periods;
+  }
+
   /**
    * Returns the catalog of the last confirmed segment if this node has written that segment and, as
    * of its last round, is still writing the archive. Returns empty otherwise.
@@ -862,6 +870,7 @@ final class Archiver implements BackgroundJob {
                 seen.identityMatch(),
                 now.archiverId(),
                 now.isWriting(),
-                now.problem()));
+                now.problem(),
+                Optional.of(cluster.periods())));
   }
 }

@@ -184,12 +184,13 @@ final class BaseBackupTask implements BackgroundTasks.Task {
         Math.max(
             catalog.elapsedMillis() - base.elapsedMillis(),
             now.isTrusted() ? now.millis() - base.time().toEpochMilli() : 0);
+    if (ageMillis >= archiver.periods().baseInterval().toMillis()) {
+      return true;
+    }
     if (ageMillis < settings.minBaseInterval().toMillis()) {
       return false;
     }
-    return ageMillis >= settings.baseInterval().toMillis()
-        || cluster.hasPlainGroups()
-        || catalog.bytes() - base.bytesBefore() >= sizeOf(base) / 2;
+    return cluster.hasPlainGroups() || catalog.bytes() - base.bytesBefore() >= sizeOf(base) / 2;
   }
 
   private long sizeOf(BaseBackup base) {

@@ -67,6 +67,7 @@ final class RunningCluster implements ArchivedCluster {
   private final EventGroups data;
   private final Placement placement;
   private final EventClient client;
+  private final ArchivePeriods periods;
 
   private final TypedService<Kind, Report> reports;
   private final TypedService<Empty, Replica[]> replicas;
@@ -142,6 +143,7 @@ final class RunningCluster implements ArchivedCluster {
     this.data = data;
     this.placement = data.placement();
     this.client = client;
+    this.periods = ArchivePeriods.of(system.settings().config());
     this.reports = serve("report", Kind.class, Report.class, kind -> new Report(own.report(kind)));
     this.replicas =
         new TypedService<>(
@@ -189,6 +191,11 @@ final class RunningCluster implements ArchivedCluster {
   @Override
   public int format() {
     return placement.formatVersion();
+  }
+
+  @Override
+  public ArchivePeriods periods() {
+    return periods;
   }
 
   @Override

@@ -219,7 +219,13 @@ final class UploadPlanner {
     var compressed = Archive.compress(segment);
     var catalog =
         before.after(
-            generation, cluster.format(), segment, compressed.length, times, elapsed.take());
+            generation,
+            cluster.format(),
+            cluster.periods(),
+            segment,
+            compressed.length,
+            times,
+            elapsed.take());
     return new Upload(catalog, compressed, content.completeAt().isEmpty());
   }
 }

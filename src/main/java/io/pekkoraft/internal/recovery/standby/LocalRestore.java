@@ -265,7 +265,7 @@ public final class LocalRestore implements BackgroundJob {
         paths.size(),
         target,
         Optional.of(point),
-        NO_ERASURE,
+        Optional.of(NO_ERASURE),
         Optional.of(run));
   }
 

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +74,8 @@ public final class Standby implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL_WHILE_FROZEN = Duration.ofMillis(100);
   private static final Duration ERASURE_POLL_INTERVAL = Duration.ofSeconds(10);
+
+  private static final Duration DEFAULT_ERASE_WITHIN = Duration.ofDays(7);
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
   private static final String KEPT_DAMAGE =
       "This node's copy is damaged, and can't be promoted. Its files are kept, because the archive"
@@ -170,7 +174,8 @@ public final class Standby implements BackgroundJob {
    * @param target the layout of the new cluster. The directories and zones in the target are
    *     ignored
    * @param end the point to restore, or empty to follow the archive until the promotion
-   * @param eraseWithin the time within which deleted data must be removed from this node's files
+   * @param eraseWithin the time within which deleted data must be removed from this node's files,
+   *     if that is to be shorter than in the cluster
    * @param run the id of the {@link LocalRestore} that runs this node, if any
    */
   public record Options(
@@ -180,7 +185,7 @@ public final class Standby implements BackgroundJob {
       int nodes,
       RestoreTarget target,
       Optional<RestorePoint> end,
-      Duration eraseWithin,
+      Optional<Duration> eraseWithin,
       Optional<String> run) {
 
     /** Creates the options of a node that is not part of a {@link LocalRestore}. */
@@ -192,7 +197,7 @@ public final class Standby implements BackgroundJob {
         RestoreTarget target,
         Optional<RestorePoint> end,
         Duration eraseWithin) {
-      this(directory, node, zone, nodes, target, end, eraseWithin, Optional.empty());
+      this(directory, node, zone, nodes, target, end, Optional.of(eraseWithin), Optional.empty());
     }
 
     /**
@@ -537,7 +542,7 @@ public final class Standby implements BackgroundJob {
             .orElseGet(() -> plan.shape().groupsOn(options.self().asDirectory(), nodes));
     groups = new StandbyData.Groups(plan.shape().groups(), own);
     var eraser =
-        new StandbyErasure(options.eraseWithin(), environment.clock(), environment.compactions());
+        new StandbyErasure(this::eraseWithin, environment.clock(), environment.compactions());
     replay =
         new StandbyReplay(
             environment.files(),
@@ -680,6 +685,16 @@ public final class Standby implements BackgroundJob {
     if (isFrozen || plan.end().isPresent()) {
       decision = coordination.decision();
     }
+  }
+
+  private Duration eraseWithin() {
+    var ofCluster =
+        tail instanceof ArchiveTail followed && options.end().isEmpty()
+            ? followed.eraseWithin()
+            : Optional.<Duration>empty();
+    return Stream.concat(options.eraseWithin().stream(), ofCluster.stream())
+        .min(Comparator.naturalOrder())
+        .orElse(DEFAULT_ERASE_WITHIN);
   }
 
   private void lookForErasure() {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,7 @@ final class StandbyErasure {
    */
   private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
-  private final Duration eraseWithin;
+  private final Supplier<Duration> eraseWithin;
   private final SystemClock clock;
   private final Executor compactions;
 
@@ -55,7 +56,7 @@ final class StandbyErasure {
    */
   private record Request(List<NewStore> stores, List<NewStore> waiting, Runnable onDone) {}
 
-  StandbyErasure(Duration eraseWithin, SystemClock clock, Executor compactions) {
+  StandbyErasure(Supplier<Duration> eraseWithin, SystemClock clock, Executor compactions) {
     this.eraseWithin = eraseWithin;
     this.clock = clock;
     this.compactions = compactions;
@@ -65,7 +66,7 @@ final class StandbyErasure {
    * Returns true if the deadline for erasing data that was deleted at {@code deletedAt} has passed.
    */
   boolean isOverdue(Instant deletedAt) {
-    return Stopwatch.wallTime(clock).isAfter(deletedAt.plus(eraseWithin));
+    return Stopwatch.wallTime(clock).isAfter(deletedAt.plus(eraseWithin.get()));
   }
 
   /** Returns true if the files of a database may still contain deleted data. */
@@ -153,7 +154,7 @@ final class StandbyErasure {
     if (mark.isEmpty()) {
       return false;
     }
-    var eighth = eraseWithin.dividedBy(8);
+    var eighth = eraseWithin.get().dividedBy(8);
     var age = Duration.between(mark.get(), Stopwatch.wallTime(clock));
     if (age.compareTo(eighth.multipliedBy(5)) >= 0) {
       return true;

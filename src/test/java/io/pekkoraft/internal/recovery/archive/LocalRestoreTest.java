@@ -257,7 +257,9 @@ class LocalRestoreTest extends StandbyFixture {
     for (var name : List.of("a", "b")) {
       var path = directory.resolve(name);
       var target = RestoreTarget.of(List.of(path));
-      var options = new Standby.Options(path, name, "", 2, target, Optional.of(point), eraseWithin);
+      var options =
+          new Standby.Options(
+              path, name, "", 2, target, Optional.of(point), eraseWithin, Optional.empty());
       running.add(new Standby(source.get(), coordination(), options, environment));
     }
 
@@ -398,7 +400,9 @@ class LocalRestoreTest extends StandbyFixture {
   private void restoreOwnDirectory() {
     var path = directory.resolve("own");
     var target = RestoreTarget.of(List.of(path));
-    var options = new Standby.Options(path, "own", "", 1, target, Optional.of(point), eraseWithin);
+    var options =
+        new Standby.Options(
+            path, "own", "", 1, target, Optional.of(point), eraseWithin, Optional.empty());
     var environment = new Standby.Environment(files, clock, Runnable::run, line -> {}, progress);
     var standby = new Standby(source.get(), coordination(), options, environment);
     try {

@@ -83,6 +83,8 @@ final class ModelCluster {
   /** A node reads them at its start. */
   ArchiveSettings settings = SETTINGS;
 
+  Duration eraseWithin = Duration.ofDays(7);
+
   boolean hasPlainGroups;
 
   /** The disk of the scratch directory. */
@@ -235,6 +237,7 @@ final class ModelCluster {
   final class Member implements ArchivedCluster {
     final String name;
     String path = "/data";
+    Optional<ArchiveSettings> ownSettings = Optional.empty();
     String location = "";
     Optional<LastSeenSegment.Saved> saved = Optional.empty();
 
@@ -365,6 +368,11 @@ final class ModelCluster {
     @Override
     public int format() {
       return FormatVersions.SUPPORTED.newest();
+    }
+
+    @Override
+    public ArchivePeriods periods() {
+      return ArchivePeriods.of(ownSettings.orElse(settings), eraseWithin);
     }
 
     @Override

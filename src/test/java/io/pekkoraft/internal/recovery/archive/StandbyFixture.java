@@ -42,7 +42,7 @@ abstract class StandbyFixture extends ArchiveFixture {
 
   @TempDir Path directory;
   final List<Node> nodes = new ArrayList<>();
-  Duration eraseWithin = Duration.ofDays(7);
+  Optional<Duration> eraseWithin = Optional.empty();
   UnaryOperator<RestoreTarget> shape = target -> target;
   Optional<RestorePoint> end = Optional.empty();
   Archive archive = cluster.archive;
@@ -86,7 +86,9 @@ abstract class StandbyFixture extends ArchiveFixture {
 
     void start() {
       var target = shape.apply(RestoreTarget.of(List.of(path())));
-      var options = new Standby.Options(path(), name, zone, count, target, end, eraseWithin);
+      var options =
+          new Standby.Options(
+              path(), name, zone, count, target, end, eraseWithin, Optional.empty());
       var environment = new Standby.Environment(files, clock, Runnable::run, lines::add, it -> {});
       process = new Standby(archive, coordination(), options, environment);
       hasEnded = false;

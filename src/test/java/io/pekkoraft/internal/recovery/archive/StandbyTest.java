@@ -365,9 +365,9 @@ class StandbyTest extends StandbyFixture {
   }
 
   @Test
-  @DisplayName("a deleted payload leaves the files of a standby before the deadline")
+  @DisplayName("a deleted payload leaves the files of a standby before the cluster's deadline")
   void erasure() {
-    eraseWithin = Duration.ofMinutes(20);
+    cluster.eraseWithin = Duration.ofMinutes(20);
     var node = start(1);
     var hasSecret = writeSecret();
     workAfterMinute();
@@ -584,7 +584,7 @@ class StandbyTest extends StandbyFixture {
   @Test
   @DisplayName("data before a gap, which misses later deletions, is discarded at the deadline")
   void erasureAfterGap() {
-    eraseWithin = Duration.ofMinutes(20);
+    eraseWithin = Optional.of(Duration.ofMinutes(20));
     var node = start(1);
     var hasSecret = writeSecret();
     workAfterMinute();
@@ -593,7 +593,7 @@ class StandbyTest extends StandbyFixture {
     work();
     assertThat(node).matches(hasSecret);
 
-    cluster.pass(eraseWithin);
+    cluster.pass(eraseWithin.orElseThrow());
     work();
 
     assertThat(node).matches(hasSecret.negate());
@@ -602,7 +602,7 @@ class StandbyTest extends StandbyFixture {
   @Test
   @DisplayName("so is data before a lost segment, which may have had a deletion")
   void erasureBeforeLostSegment() {
-    eraseWithin = Duration.ofMinutes(20);
+    eraseWithin = Optional.of(Duration.ofMinutes(20));
     var node = start(1);
     var hasSecret = writeSecret();
     workAfterMinute();
@@ -616,7 +616,7 @@ class StandbyTest extends StandbyFixture {
     work();
     assertThat(node).matches(hasSecret);
 
-    cluster.pass(eraseWithin);
+    cluster.pass(eraseWithin.orElseThrow());
     work();
 
     assertThat(node).matches(hasSecret.negate());
