@@ -35,7 +35,7 @@ class AcceptLossTest {
   private ActorTestKit startNode() {
     return ActorTestKit.create(
         ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
-            .withFallback(ConfigFactory.load("long-timeouts.conf")));
+            .withFallback(ConfigFactory.load("no-orderly-stop.conf")));
   }
 
   private static RaftGroup spawn(ActorTestKit kit) {
