@@ -220,7 +220,8 @@ public final class ClusterMonitor implements Extension {
                   clock(),
                   List.of(),
                   Optional.empty(),
-                  gate.refusal()));
+                  gate.refusal(),
+                  Optional.empty()));
     }
     return disk.get()
         .thenApply(own ->
@@ -232,7 +233,8 @@ public final class ClusterMonitor implements Extension {
                 clock(),
                 ScrubStatus.get(system).disputed(),
                 ScrubStatus.get(system).late(),
-                gate.refusal()));
+                gate.refusal(),
+                Optional.of(SharedSettings.of(system.settings().config()))));
   }
 
   private void sampleTraffic() {

@@ -22,6 +22,7 @@ import java.util.Optional;
  *     long, or are expected to take too long
  * @param whyClosed the reason why the node is closed for writes (for example so that a standby copy
  *     of the cluster can take over), or empty if it is open
+ * @param settings empty without the journal, and on a node with version 0.4.0
  */
 record NodeUsage(
     Optional<Disk> disk,
@@ -31,7 +32,8 @@ record NodeUsage(
     Optional<ClockStatus> clock,
     List<String> disputedGroups,
     Optional<String> lateScrub,
-    Optional<String> whyClosed) {
+    Optional<String> whyClosed,
+    Optional<SharedSettings> settings) {
   byte[] encode() {
     return AdminJson.write(this);
   }

@@ -268,8 +268,11 @@ final class StatusCollector {
                     .stream());
     var closed = new TreeMap<String, String>();
     byName.forEach((name, usage) -> usage.whyClosed().ifPresent(it -> closed.put(name, it)));
+    var settings = new TreeMap<String, SharedSettings>();
+    byName.forEach((name, usage) -> usage.settings().ifPresent(it -> settings.put(name, it)));
     return Stream.of(
             ClusterDiagnosis.ofClosedNodes(closed),
+            SharedSettings.problems(settings),
             ClusterDiagnosis.ofOpenPorts(open),
             clocks,
             scrubs)

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.ops.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.core.group.CommandStatistics;
 import java.time.Duration;
@@ -49,7 +50,8 @@ class TrafficWindowTest {
             Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
             List.of(),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            Optional.of(SharedSettings.of(ConfigFactory.defaultReference())));
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 
