@@ -121,6 +121,9 @@ class ApplicationErrorTest {
     assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(1), Set.of())))
         .hasCauseInstanceOf(ChangeRefused.class)
         .hasMessageContaining("Peer p1 has applied the entry at index 1");
+    assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(1), PeerId.setOf("p1"))))
+        .as("even if the peer is listed as lost")
+        .hasMessageContaining("Peer p1 has applied the entry at index 1");
   }
 
   /** A state machine whose snapshots fail with an OutOfMemoryError, except for the sum 0. */
