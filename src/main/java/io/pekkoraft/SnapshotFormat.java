@@ -86,8 +86,10 @@ public interface SnapshotFormat<State> {
    * were read from a snapshot or produced by commands. The peer calls this method on a background
    * thread, with the object that {@link #freeze} has returned.
    *
-   * <p>Peers do not compare their digests while they run releases with different versions of this
-   * format's class, or with different fields in the state's classes.
+   * <p>Peers do not compare their digests while they run releases that differ in the fields of the
+   * state's classes, or in the code of this format or of the application's classes that it calls,
+   * except for the state machine itself. If a release changes the digest in any other way, for
+   * example through a library, it must also change this format's class.
    *
    * <p>If the output of {@link #write} depends only on the content of the state, an implementation
    * can return {@link #digestOfBytes}. Do not use that method if {@link #write} iterates over a

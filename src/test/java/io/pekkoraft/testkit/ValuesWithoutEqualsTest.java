@@ -17,6 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@SuppressWarnings("ArrayRecordComponent") // Applications write such records.
 class ValuesWithoutEqualsTest {
   record Blob(byte[] bytes) implements CborSerializable {}
 

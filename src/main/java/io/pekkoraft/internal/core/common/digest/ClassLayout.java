@@ -16,7 +16,6 @@ import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.pekkoraft.internal.core.common.util.ScalarHash;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -44,6 +43,8 @@ record ClassLayout(long nameHash, Kind kind, List<Part> parts, long shape) {
     FIELDS_WITH_ID,
     /** Only the class's serializer knows which of its scalar fields are state. */
     SERIALIZED,
+    /** The class has its own serializer, and its only field is its content. */
+    WRAPPER,
     /** The content is unknown, and is not compared. */
     UNKNOWN
   }
@@ -143,7 +144,7 @@ record ClassLayout(long nameHash, Kind kind, List<Part> parts, long shape) {
       return of(type, Kind.FIELDS, partsOf(fields, mapper.getTypeFactory()), 0);
     }
     if (!fields.isEmpty() && fields.stream().map(Field::getType).allMatch(ScalarHash::isScalar)) {
-      long code = combine(codeOf(type), codeOf(serializer.getClass()));
+      long code = combine(ClassFiles.hashOf(type), ClassFiles.hashOf(serializer.getClass()));
       return of(type, Kind.SERIALIZED, List.of(), combine(code, formattingDefaults()));
     }
     if (fields.size() == 1
@@ -151,7 +152,7 @@ record ClassLayout(long nameHash, Kind kind, List<Part> parts, long shape) {
         && fields.getFirst().trySetAccessible()) {
       Field only = fields.getFirst();
       var part = new Part(only, null, TypeFactory.unknownType(), ofText(only.getName()));
-      return of(type, Kind.FIELDS, List.of(part), 1);
+      return of(type, Kind.WRAPPER, List.of(part), 0);
     }
     return of(type, Kind.UNKNOWN, List.of(), 0);
   }
@@ -161,16 +162,6 @@ record ClassLayout(long nameHash, Kind kind, List<Part> parts, long shape) {
       return (type.isInterface() ? Object.class : type).getMethod("equals", Object.class);
     } catch (NoSuchMethodException e) {
       throw new IllegalStateException(e);
-    }
-  }
-
-  /** Returns a hash of the class file, which changes if a release changes the class's methods. */
-  static long codeOf(Class<?> type) {
-    String file = "/" + type.getName().replace('.', '/') + ".class";
-    try (InputStream in = type.getResourceAsStream(file)) {
-      return in == null ? 0 : ScalarHash.ofBytes(in.readAllBytes());
-    } catch (IOException _) {
-      return 0;
     }
   }
 

@@ -59,6 +59,7 @@ final class DigestGenerator {
   private final long maxSize;
   private long size;
   private int idDepth;
+  private @Nullable Object state;
 
   /** The fields that were digested, inner ones first; null if they are not recorded. */
   private @Nullable List<DigestedField> fields;
@@ -113,7 +114,12 @@ final class DigestGenerator {
     return Optional.empty();
   }
 
-  long digest(@Nullable Object value, JavaType declared) throws IOException {
+  long digestOfState(Object value, JavaType declared) throws IOException {
+    state = value;
+    return digest(value, declared);
+  }
+
+  private long digest(@Nullable Object value, JavaType declared) throws IOException {
     count(value instanceof String text ? text.length() + 1 : 4);
     if (value == null) {
       return EMPTY;
@@ -224,15 +230,27 @@ final class DigestGenerator {
 
   private long ofObject(Object value, JavaType declared) throws IOException {
     var layout = layoutOf(value.getClass());
-    var content =
-        switch (layout.kind()) {
-          case FIELDS, FIELDS_WITH_ID -> ofFields(value, layout);
-          case SERIALIZED -> ofJson(mapper.valueToTree(value));
-          case UNKNOWN -> ofUnknown(value);
-        };
+    var type = declared.getRawClass();
+    var isReadAsItsClass =
+        layout.kind() == Kind.FIELDS || layout.kind() == Kind.FIELDS_WITH_ID || type.isSealed();
+    if (!isReadAsItsClass && type != value.getClass() && value != state) {
+      // A custom deserializer may return an equal value of another class.
+      return declared.isAbstract() || !type.isInstance(value)
+          ? ofUnknown(value)
+          : ofContent(value, layoutOf(type));
+    }
+    var content = ofContent(value, layout);
     return declared.hasRawClass(value.getClass()) || layout.nameHash() == 0
         ? content
         : combine(layout.nameHash(), content);
+  }
+
+  private long ofContent(Object value, ClassLayout layout) throws IOException {
+    return switch (layout.kind()) {
+      case FIELDS, FIELDS_WITH_ID, WRAPPER -> ofFields(value, layout);
+      case SERIALIZED -> ofJson(mapper.valueToTree(value));
+      case UNKNOWN -> ofUnknown(value);
+    };
   }
 
   private long ofFields(Object value, ClassLayout layout) throws IOException {

@@ -81,7 +81,7 @@ public final class StateDigest {
       if (generators.isEmpty()) {
         // The application has computed the digest. A release may change the result by changing the
         // state's classes or the format's code.
-        var code = format == null ? 0 : ClassLayout.codeOf(format);
+        var code = format == null ? 0 : ClassFiles.hashWithHelpers(format);
         var type = typeOf(state, TypeFactory.defaultInstance());
         return Map.of(SCHEMA, ScalarHash.combine(code, StateSchema.of(type, null).shape()));
       }
@@ -179,7 +179,7 @@ public final class StateDigest {
         new DigestGenerator(mapper, StateSchema.of(root, mapper), maxSize, details.recordsFields);
     details.generators.add(generator);
     try {
-      return OptionalLong.of(generator.digest(state, declared));
+      return OptionalLong.of(generator.digestOfState(state, declared));
     } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();
     }

@@ -98,7 +98,7 @@ public final class ContentEquality {
       case Collection<?> elements ->
           copy instanceof Collection<?> that
               && elements.size() == that.size()
-              && (elements instanceof Set || that instanceof Set
+              && ((elements instanceof Set || that instanceof Set)
                   ? sameInAnyOrder(elements, that)
                   : sameInOrder(elements, that));
       default ->

@@ -82,7 +82,9 @@ final class StopSnapshot implements PeerFeature {
    */
   private boolean awaitsEntries() {
     LogIndex applied = peer.applier().lastApplied();
-    if (applied.isAtLeast(target) || peer.applyRetry().failedEntry().isPresent()) {
+    if (applied.isAtLeast(target)
+        || peer.trust().quarantine().isPresent()
+        || peer.applyRetry().failedEntry().isPresent()) {
       return false;
     }
     long limit = HEARTBEATS_FOR_COMMIT * peer.context().settings().heartbeatInterval().toNanos();

@@ -56,6 +56,7 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("ArrayRecordComponent") // Applications write such records.
 class StateFingerprintTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
@@ -97,7 +98,7 @@ class StateFingerprintTest {
   }
 
   /** A class of which only its serializer knows the content. */
-  static final class Money {
+  static class Money {
     private final long cents;
     private final int identity = System.identityHashCode(this);
 
@@ -248,7 +249,10 @@ class StateFingerprintTest {
     private int length;
 
     int length() {
-      return length == 0 ? length = text.length() : length;
+      if (length == 0) {
+        length = text.length();
+      }
+      return length;
     }
   }
 
@@ -262,10 +266,19 @@ class StateFingerprintTest {
 
   record Box(Object content) implements CborSerializable {}
 
+  record Wallet(Money money) implements CborSerializable {}
+
+  static final class Gift extends Money {
+    Gift(long cents) {
+      super(cents);
+    }
+  }
+
   @Test
-  @DisplayName("the content of a class with its own serializer counts")
+  @DisplayName("the content of a value with its own serializer counts, but not its class")
   void ownSerializers() throws IOException {
-    assertThat(of(new Box(new Money(1))).differsFrom(of(new Box(new Money(2))))).isTrue();
+    assertThat(of(new Wallet(new Gift(1))).differsFrom(of(new Wallet(new Money(1))))).isFalse();
+    assertThat(of(new Wallet(new Money(1))).differsFrom(of(new Wallet(new Money(2))))).isTrue();
     assertThat(of(new Box(Joined.parse("a"))).differsFrom(of(new Box(Joined.parse("b"))))).isTrue();
   }
 
@@ -298,16 +311,6 @@ class StateFingerprintTest {
     assertThat(of(new Running(List.of("a", "b"))))
         .isEqualTo(new StateFingerprint(5571928703597413049L, Map.of(0L, 995920042719219374L)));
   }
-
-  private static final String RELEASE =
-      """
-      package shop;
-      import java.util.*;
-      public record State(Item item, Object any) implements io.pekkoraft.CborSerializable {
-        public static Object sample() { return new State(%s); }
-      }
-      %s
-      """;
 
   @Test
   @DisplayName("no change of a declaration makes the states of two releases differ")
@@ -383,7 +386,20 @@ class StateFingerprintTest {
   private static Object release(Path parent, String sample, String classes) throws Exception {
     var directory = Files.createTempDirectory(parent, "release");
     var source = directory.resolve("State.java");
-    Files.writeString(source, String.format(Locale.ROOT, RELEASE, sample, classes));
+    Files.writeString(
+        source,
+        String.format(
+            Locale.ROOT,
+            """
+            package shop;
+            import java.util.*;
+            public record State(Item item, Object any) implements io.pekkoraft.CborSerializable {
+              public static Object sample() { return new State(%s); }
+            }
+            %s
+            """,
+            sample,
+            classes));
     var library =
         Path.of(CborSerializable.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     var options =

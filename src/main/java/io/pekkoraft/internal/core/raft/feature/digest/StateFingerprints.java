@@ -48,10 +48,11 @@ public final class StateFingerprints implements PeerFeature {
   /**
    * Returns whether the current state may be compared with another. Fingerprints need format
    * version 10. A state between a skipped command and the entry that skips it may or may not
-   * include that command.
+   * include that command. A state that a handler changes in place may change while it is read.
    */
   boolean areAvailable() {
     return applier.runtime().formatVersion() >= FormatVersions.OF_0_5_0
+        && applier.mutations().found().isEmpty()
         && !state.log().isWithinSkip(applier.lastApplied());
   }
 
