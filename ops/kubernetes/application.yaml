@@ -126,6 +126,30 @@ spec:
   ports:
     - { name: http, port: 8100 }
 ---
+# The shop's own routes have no authentication, so only the pods named here may connect. Probes and
+# `kubectl port-forward` are not affected.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: shop
+spec:
+  podSelector:
+    matchExpressions: [{ key: app, operator: In, values: [shop, shop-app] }]
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchExpressions: [{ key: app, operator: In, values: [shop, shop-app] }]
+      ports: [{ port: 7400 }, { port: 7450 }, { port: 7600 }]
+    - from:
+        - podSelector:
+            matchLabels: { shop-client: "true" }
+      ports: [{ port: 8100 }]
+    - from:
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: monitoring }
+      ports: [{ port: 7600 }]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

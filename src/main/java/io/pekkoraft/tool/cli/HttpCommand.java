@@ -153,13 +153,14 @@ abstract class HttpCommand extends CliCommand {
       return Optional.of(AdminSecret.parse(token, "--token or PEKKO_RAFT_ADMIN_TOKEN"));
     }
     try {
-      // The local token never leaves this machine.
+      // Send the local token only to an address of this machine. A tunnel there may pass it on.
       var address = InetAddress.getByName(endpoint.getHost());
       return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null
           ? Optional.of(AdminSecret.read(AdminSecret.localFile()))
           : Optional.empty();
-    } catch (IOException _) {
-      return Optional.empty(); // The request reports an unknown host or a missing token.
+    } catch (IOException | IllegalArgumentException _) {
+      // The request reports an unknown host, or that it needs a token. The status needs none.
+      return Optional.empty();
     }
   }
 
