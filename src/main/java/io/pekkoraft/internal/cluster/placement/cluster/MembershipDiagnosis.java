@@ -81,8 +81,8 @@ public record MembershipDiagnosis(
   static String seedAdvice(PekkoCluster cluster) {
     if (cluster.usesBootstrap()) {
       return "Check that Cluster Bootstrap is started, and check its settings new-cluster-enabled"
-                 + " and required-contact-point-nr. The contact points must include a node that"
-                 + " stores data.";
+          + " and required-contact-point-nr. The contact points must include a node that"
+          + " stores data.";
     }
     return cluster.seedNodes().isEmpty()
         ? "Set pekko.cluster.seed-nodes, use Cluster Bootstrap, or join in the application's code."
