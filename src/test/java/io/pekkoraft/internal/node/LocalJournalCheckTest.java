@@ -9,10 +9,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.ClusterSingleton;
+import org.apache.pekko.cluster.typed.Join;
+import org.apache.pekko.cluster.typed.SingletonActor;
 import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.RecoveryFailed;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
+import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,13 +38,32 @@ class LocalJournalCheckTest {
       pekko.cluster.jmx.enabled = off
       """;
 
+  private static final Duration WAIT = Duration.ofSeconds(30);
+
   @TempDir Path data;
 
   /** Stores one event for each command, and replies with the number of its events. */
   private static final class Tally
       extends EventSourcedBehavior<ActorRef<Integer>, String, Integer> {
-    Tally() {
+    private final String journal;
+    private final ActorRef<Throwable> failures;
+
+    Tally(String journal, ActorRef<Throwable> failures) {
       super(PersistenceId.ofUniqueId("tally"));
+      this.journal = journal;
+      this.failures = failures;
+    }
+
+    @Override
+    public String journalPluginId() {
+      return journal;
+    }
+
+    @Override
+    public SignalHandler<Integer> signalHandler() {
+      return newSignalHandlerBuilder()
+          .onSignal(RecoveryFailed.class, (_, failed) -> failures.tell(failed.failure()))
+          .build();
     }
 
     @Override
@@ -61,7 +89,7 @@ class LocalJournalCheckTest {
             ConfigFactory.parseString(config).withFallback(ConfigFactory.load()).resolve());
     try {
       var replies = kit.createTestProbe(Integer.class);
-      kit.spawn(new Tally()).tell(replies.ref());
+      kit.spawn(new Tally("", kit.system().ignoreRef())).tell(replies.ref());
       return replies.receiveMessage(Duration.ofSeconds(60));
     } finally {
       kit.shutdownTestKit();
@@ -83,5 +111,47 @@ class LocalJournalCheckTest {
         .hasStackTraceContaining(advice);
 
     assertThat(startAndCount(CLUSTER + advice)).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("an entity or a singleton that names the local journal does not start")
+  void namedByMovingActor() {
+    var config =
+        """
+        pekko-raft.data-dir = "%s"
+        node-journal = ${pekko-raft.local-journal}
+        %s\
+        """
+            .formatted(data, CLUSTER);
+    var kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(config).withFallback(ConfigFactory.load()).resolve());
+    try {
+      var cluster = Cluster.get(kit.system());
+      cluster.manager().tell(Join.create(cluster.selfMember().address()));
+      var failures = kit.createTestProbe(Throwable.class);
+      var replies = kit.createTestProbe(Integer.class);
+      var singletons = ClusterSingleton.get(kit.system());
+      var local = "pekko-raft.local-journal";
+
+      singletons.init(SingletonActor.of(new Tally(local, failures.ref()), "refused"));
+      assertThat(failures.receiveMessage(WAIT)).hasMessageContaining("node-journal = ");
+
+      var ofEntity = kit.createTestProbe(Throwable.class);
+      var key = EntityTypeKey.create(Object.class, "tally");
+      var sharding = ClusterSharding.get(kit.system());
+      sharding.init(Entity.of(key, _ -> new Tally(local, ofEntity.ref()).unsafeCast()));
+      sharding.entityRefFor(key, "1").tell(replies.ref());
+      assertThat(ofEntity.receiveMessage(WAIT)).hasMessageContaining("/system/sharding/");
+
+      kit.spawn(new Tally(local, failures.ref())).tell(replies.ref());
+      replies.expectMessage(WAIT, 1);
+      singletons
+          .init(SingletonActor.of(new Tally("node-journal", failures.ref()), "advised"))
+          .tell(replies.ref());
+      replies.expectMessage(WAIT, 2);
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 }

@@ -62,6 +62,11 @@ public abstract class DirectJournal extends AsyncWriteJournal {
    */
   protected abstract CompletionStage<?> onRejected(List<AtomicWrite> writes);
 
+  /** Returns the reason why the recovery of an actor must fail, or empty if it may recover. */
+  protected Optional<String> whyRefused(String persistenceId, ActorRef actor) {
+    return Optional.empty();
+  }
+
   @Override
   public final Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(
       Iterable<AtomicWrite> writes) {
@@ -72,6 +77,13 @@ public abstract class DirectJournal extends AsyncWriteJournal {
   public final void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     if (message instanceof WriteMessages request) {
       onWrite(request);
+    } else if (message instanceof JournalProtocol.ReplayMessages request) {
+      whyRefused(request.persistenceId(), request.persistentActor())
+          .map(reason ->
+              new JournalProtocol.ReplayMessagesFailure(new IllegalStateException(reason)))
+          .ifPresentOrElse(
+              failure -> request.persistentActor().tell(failure, self()),
+              () -> super.aroundReceive(receive, message));
     } else {
       super.aroundReceive(receive, message);
     }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
@@ -51,6 +52,28 @@ final class EmbeddedJournal extends DirectJournal {
       }
     }
     return extension.start(wal -> wal.append(records)).thenApply(written -> rejections);
+  }
+
+  /**
+   * Refuses sharded entities and typed cluster singletons, which Pekko runs below these paths. A
+   * copy of the plugin under another id accepts them, for a cluster that has only one node.
+   */
+  @Override
+  protected Optional<String> whyRefused(String persistenceId, ActorRef actor) {
+    var path = actor.path().toStringWithoutAddress();
+    var moves = path.startsWith("/system/sharding/") || path.startsWith("/system/singletonManager");
+    if (!moves
+        || persistenceId.startsWith(REPLICATED_ID_PREFIX)
+        || !self().path().name().equals("pekko-raft.local-journal")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        path
+            + " can move to another node, where it would start with no events, because"
+            + " pekko-raft.local-journal is not replicated. Use the replicated journal (see"
+            + " docs/journal/README.md). If the actor can only run on this node, keep its events"
+            + " with the journal plugin id node-journal and this line:\n"
+            + "node-journal = ${pekko-raft.local-journal}");
   }
 
   @Override
