@@ -2,8 +2,10 @@ package io.pekkoraft.internal.recovery.archive;
 
 import com.typesafe.config.Config;
 import java.time.Duration;
+import org.jspecify.annotations.NullMarked;
 
 /** The settings of one node that determine how long data is kept, in milliseconds. */
+@NullMarked
 record ArchivePeriods(long retentionMillis, long baseIntervalMillis, long eraseWithinMillis) {
   static ArchivePeriods of(ArchiveSettings settings, Duration eraseWithin) {
     return new ArchivePeriods(

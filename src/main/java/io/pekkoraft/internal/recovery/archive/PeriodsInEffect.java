@@ -2,6 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Combines the {@link ArchivePeriods} of the nodes that can write the archive. Otherwise one node
@@ -10,6 +11,7 @@ import java.util.List;
  *
  * @param retentionNanos when a node last reported {@code retention}, by the monotonic clock
  */
+@NullMarked
 record PeriodsInEffect(Duration retention, long retentionNanos, Duration baseInterval) {
   /** How long a reported retention applies, so that it outlasts a restart of its node. */
   private static final Duration MEMORY = Duration.ofDays(1);

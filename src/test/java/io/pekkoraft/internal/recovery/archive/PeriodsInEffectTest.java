@@ -61,14 +61,10 @@ class PeriodsInEffectTest extends ArchiveFixture {
   @Test
   @DisplayName("the report of a node with version 0.4.0 has no periods")
   void formerReport() {
-    var place =
-        new String(
-            RecordJson.write(LastSeenSegment.IdentityMatch.values()[0]), StandardCharsets.UTF_8);
     var json =
         """
-        {"location":"","mark":null,"place":%s,"writer":null,"isWriting":false,"problem":null}
-        """
-            .formatted(place);
+        {"location":"","mark":null,"place":"SAME","writer":null,"isWriting":false,"problem":null}
+        """;
     assertThat(
             RecordJson.read(json.getBytes(StandardCharsets.UTF_8), ArchiveReport.class).periods())
         .isEmpty();
