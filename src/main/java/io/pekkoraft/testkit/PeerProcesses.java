@@ -188,6 +188,7 @@ final class PeerProcesses {
             simulatedFailureDetector.of(node),
             MemoryBudget.unlimited(),
             /* whyClosed= */ Optional::empty,
+            /* whyOutdated= */ Optional::empty,
             Optional.empty());
     return watching(
         node,

@@ -256,6 +256,7 @@ public final class ProbedPeer implements AutoCloseable {
             PeerFailureDetector.UNKNOWN,
             MemoryBudget.unlimited(),
             /* whyClosed= */ Optional::empty,
+            /* whyOutdated= */ Optional::empty,
             clock.isManual() ? Optional.of(ManualTimePeers.NONE_RUNNING) : Optional.empty());
     actor =
         new ProbedActor(

@@ -157,6 +157,11 @@ public final class StopScenarios {
           assertThat(hosts.resultOf(host.request(() -> group.read(new Tickets.Count()))))
               .contains(0L);
 
+          hosts.all().forEach(it -> gateOf(it).closeAsOutdated("promoted", List.of()));
+          var outdated = host.request(() -> group.read(new Tickets.Count()));
+          hosts.await("the read has ended", outdated::isDone);
+          assertThat(outdated).isCompletedExceptionally();
+
           hosts.all().forEach(it -> gateOf(it).open());
           hosts.runFor(Duration.ofSeconds(1));
           assertThat(hosts.resultOf(host.request(() -> group.read(new Tickets.Count()))))

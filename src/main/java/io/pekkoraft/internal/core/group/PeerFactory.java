@@ -156,6 +156,7 @@ public final class PeerFactory {
             // its leader rejects nothing here. In the event store, the actor that proposes a
             // group's commands rejects the writes of clients instead.
             isMachineGroup ? gate::refusal : Optional::empty,
+            isMachineGroup ? gate::readRefusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
         system,

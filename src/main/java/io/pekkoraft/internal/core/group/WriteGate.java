@@ -8,7 +8,8 @@ import java.util.Optional;
  * Closes the replicated groups of one node for writes, so that a standby cluster (a copy of this
  * cluster for disaster recovery) can take over without losing an acknowledged write. The gate
  * applies to the groups of the event store (this library's replicated Pekko Persistence journal)
- * and to the groups of {@code ClusterRaft}. Reads are not blocked. This class is thread-safe.
+ * and to the groups of {@code ClusterRaft}. Reads continue until {@link #closeAsOutdated}. This
+ * class is thread-safe.
  *
  * <p>It is not enough for the leaders on closed nodes to reject writes. A node that was down when
  * the cluster was closed may still be open when it returns, and one of its peers could be elected.
@@ -18,11 +19,11 @@ import java.util.Optional;
  * acknowledgements.
  */
 public final class WriteGate {
-  private static final State OPEN = new State(Optional.empty(), List.of());
+  private static final State OPEN = new State(Optional.empty(), List.of(), false);
 
   private volatile State state = OPEN;
 
-  private record State(Optional<String> refusal, List<PeerId> closedPeers) {}
+  private record State(Optional<String> refusal, List<PeerId> closedPeers, boolean isOutdated) {}
 
   /**
    * Closes this node for writes.
@@ -33,7 +34,17 @@ public final class WriteGate {
    *     which messages may still be sent. If the list is empty, messages may be sent to all peers
    */
   public void close(String refusal, List<PeerId> closedPeers) {
-    state = new State(Optional.of(refusal), closedPeers);
+    state = new State(Optional.of(refusal), closedPeers, false);
+  }
+
+  /** Like {@link #close}, but machine groups also reject reads, because a standby was promoted. */
+  public void closeAsOutdated(String refusal, List<PeerId> closedPeers) {
+    state = new State(Optional.of(refusal), closedPeers, true);
+  }
+
+  public Optional<String> readRefusal() {
+    var now = state;
+    return now.isOutdated() ? now.refusal() : Optional.empty();
   }
 
   public void open() {

@@ -74,7 +74,7 @@ public final class DurableWriteGate {
 
   /**
    * Indicates whether the node is closed for writes, and why. The node accepts writes only in the
-   * state {@code OPEN}, and serves reads in all states.
+   * state {@code OPEN}, and its machine groups serve reads until a promotion.
    */
   enum State {
     OPEN(false, false),
@@ -424,10 +424,13 @@ public final class DurableWriteGate {
   }
 
   private void updateGate() {
+    var closedPeers = mark.stop().map(CloseAttempt::peers).orElse(List.of());
     if (state() == State.OPEN) {
       gate.open();
+    } else if (state().hasPromotion) {
+      gate.closeAsOutdated(refusal(), closedPeers);
     } else {
-      gate.close(refusal(), mark.stop().map(CloseAttempt::peers).orElse(List.of()));
+      gate.close(refusal(), closedPeers);
     }
     whyNotReady = gate.refusal().filter(it -> state().hasPromotion);
   }

@@ -203,11 +203,13 @@ class DurableWriteGateTest {
   @DisplayName("the setting does not open a node whose archive shows that a standby was promoted")
   void overriddenAfterPromotion() {
     var end = close();
+    assertThat(node.gate.readRefusal()).isEmpty();
     stops.promote(end, "standby");
 
     node.restart(Optional.of(store), false);
     assertThat(node.isOpen()).as("before it has read the archive").isFalse();
     assertThat(node.isOpenAfterCheck()).isFalse();
+    assertThat(node.gate.readRefusal()).isPresent();
     cutOffArchive();
     assertThat(node.isOpenAfterCheck()).as("in a later outage of the archive").isFalse();
     connectArchive();

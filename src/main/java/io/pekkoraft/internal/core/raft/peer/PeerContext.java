@@ -113,6 +113,10 @@ public final class PeerContext {
     return setup.environment().whyClosed().get();
   }
 
+  Optional<String> whyOutdated() {
+    return setup.environment().whyOutdated().get();
+  }
+
   public CommandCodec codec() {
     return setup.codec();
   }

@@ -76,6 +76,8 @@ public record PeerSetup(
    *     or fire the timers that the state machine has started, or empty if there is no such reason.
    *     For example, a group is closed for writes so that another cluster can take over in a
    *     planned failover
+   * @param whyOutdated supplies the reason why the peer must reject reads, if another cluster has
+   *     taken over
    * @param manualTime present if a test controls the clock with Pekko's {@code ManualTime}
    */
   public record PeerEnvironment(
@@ -89,5 +91,6 @@ public record PeerSetup(
       PeerFailureDetector failureDetector,
       MemoryBudget memory,
       Supplier<Optional<String>> whyClosed,
+      Supplier<Optional<String>> whyOutdated,
       Optional<ManualTimePeers> manualTime) {}
 }

@@ -78,6 +78,10 @@ public final class ReadReplies {
       if (!trust.mayAnswer()) {
         throw new RaftException.NotLeader(trust.refusal(), Optional.empty());
       }
+      var outdated = context.whyOutdated();
+      if (outdated.isPresent()) {
+        throw new RaftException.Overloaded(outdated.get());
+      }
       requireExistingIndex(read.consistency());
       var own = ownQueries.get(read.query().getClass());
       var result = own == null ? applier.answer(read.query()) : own.get();

@@ -281,6 +281,7 @@ public final class GivenPeer {
             failureDetector,
             memory,
             () -> whyClosed,
+            Optional::empty,
             manualTime));
   }
 
