@@ -12,6 +12,7 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.IOException;
@@ -66,6 +67,18 @@ class ForeignDataTest {
     pekko-persistence-jdbc.shared-databases.slick.db.url = "jdbc:h2:file:%s;DATABASE_TO_UPPER=false"
     """
         .formatted(directory.resolve(database));
+  }
+
+  private String snapshotsOf(String dataDir) {
+    return "pekko-raft.snapshots.dir = \"" + directory.resolve(dataDir + "/snapshots") + "\"";
+  }
+
+  private void restoreInto(String dataDir) throws Exception {
+    await(Backups.of(kit.system()).create(directory.resolve("backup")));
+    stop();
+    Backups.restore(
+        directory.resolve("backup"),
+        RestoreTarget.of(List.of(directory.resolve(dataDir))).withPeers(List.of(P1)));
   }
 
   private RaftGroup spawn() {
@@ -140,7 +153,7 @@ class ForeignDataTest {
     start("data", EMBEDDED);
     add(42, true);
     var before = snapshots();
-    var foreign = "pekko-raft.snapshots.dir = \"" + directory.resolve("data/snapshots") + "\"";
+    var foreign = snapshotsOf("data");
 
     start("new", foreign);
     assertThatThrownBy(this::spawn).hasMessageContaining("belongs to the group with id");
@@ -179,11 +192,7 @@ class ForeignDataTest {
   void restore() throws Exception {
     start("data", jdbc("db"));
     add(42, false);
-    await(Backups.of(kit.system()).create(directory.resolve("backup")));
-    stop();
-    Backups.restore(
-        directory.resolve("backup"),
-        RestoreTarget.of(List.of(directory.resolve("restored"))).withPeers(List.of(P1)));
+    restoreInto("restored");
 
     start("restored", jdbc("db"));
     assertThatThrownBy(this::spawn).hasMessageContaining("needs an empty database");
@@ -208,5 +217,45 @@ class ForeignDataTest {
 
     assertThatThrownBy(() -> start("data", node + jdbc("db")))
         .hasStackTraceContaining("journal-plugin-id = \"pekko-raft.local-journal\"");
+  }
+
+  @Test
+  @DisplayName("a new group does not start on snapshots whose headers can't be read")
+  void unreadableSnapshots() throws Exception {
+    start("data", EMBEDDED);
+    add(42, true);
+    var before = snapshots();
+    for (var file : before) {
+      Files.writeString(file, "damaged");
+    }
+
+    start("new", snapshotsOf("data"));
+    assertThatThrownBy(this::spawn).hasMessageContainingAll(".snapshot", "move that directory");
+
+    assertThat(snapshots()).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName("a restored log that a crash has left in the embedded journal too is never used")
+  void interruptedMove() throws Exception {
+    start("data", EMBEDDED);
+    add(42, false);
+    restoreInto("restored");
+    var leftover = Files.createDirectory(directory.resolve("leftover"));
+    try (var files = Files.list(directory.resolve("restored"))) {
+      for (var file : files.filter(Files::isRegularFile).toList()) {
+        Files.copy(file, leftover.resolve(file.getFileName()));
+      }
+    }
+    start("restored", jdbc("db"));
+    add(1, false);
+
+    start("leftover", snapshotsOf("restored"));
+    assertThatThrownBy(this::spawn).hasMessageContaining("journal-plugin-id = \"jdbc-journal\"");
+    assertThat(WalExtension.hasEvents(kit.system(), "raft|g/p1")).isTrue();
+
+    start("leftover", jdbc("db") + snapshotsOf("restored"));
+    assertThat(sum()).isEqualTo(43);
+    assertThat(WalExtension.hasEvents(kit.system(), "raft|g/p1")).isFalse();
   }
 }

@@ -49,13 +49,13 @@ record EmbeddedLog(ActorSystem<?> system, String group, PeerId peer) {
    * application's settings, so it writes to the embedded journal. If the peer has not run since and
    * the configured journal is empty, this method moves the peer's events there.
    *
+   * @param guard the check for the configured journal. It records that journal as the peer's before
+   *     the events are copied, so that a crash can't leave two usable logs. The next call then
+   *     finishes the move
    * @return the content of the configured journal afterwards
    */
-  Recovered moveIfRestored(PeerSettings settings) {
+  Recovered moveIfRestored(PeerSettings settings, PeerPersistence.Guard guard) {
     var configured = PeerStorage.readJournal(system, group, peer, settings);
-    if (configured.identity().isPresent()) {
-      return configured;
-    }
     var source = embedded(system);
     var log = PeerStorage.readJournal(system, group, peer, source);
     var events = eventsOfRestore(log);
@@ -64,7 +64,12 @@ record EmbeddedLog(ActorSystem<?> system, String group, PeerId peer) {
     if (events.isEmpty() || stored == null || stored.last() > events.size() + 1) {
       return configured;
     }
-    PeerStorage.await(PeerStorage.editUnchecked(system, group, peer, settings, _ -> events));
+    if (configured.identity().isEmpty()) {
+      guard.recovered(log);
+      PeerStorage.await(PeerStorage.editUnchecked(system, group, peer, settings, _ -> events));
+    } else if (!configured.identity().equals(log.identity())) {
+      return configured;
+    }
     PeerStorage.await(PeerStorage.eraseJournal(system, group, peer, source));
     LoggerFactory.getLogger(EmbeddedLog.class)
         .info(

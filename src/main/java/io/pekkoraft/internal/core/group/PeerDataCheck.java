@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
@@ -9,7 +10,6 @@ import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
-import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
 import java.io.IOException;
@@ -34,6 +34,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerDataCheck implements PeerPersistence.Guard {
   private static final String MARKER = "journal";
+  private static final String USE_FORMER_SETTINGS =
+      "Start the node with its former pekko-raft.wal.journal-plugin-id, database,"
+          + " pekko-raft.data-dir and pekko-raft.snapshots.dir. A restored directory needs an empty"
+          + " database.";
 
   private final ActorSystem<?> system;
   private final String group;
@@ -91,11 +95,12 @@ public final class PeerDataCheck implements PeerPersistence.Guard {
     var check = new PeerDataCheck(system, group, peer, settings);
     var embedded = new EmbeddedLog(system, group, peer);
     if (PeerStorage.usesEmbeddedJournal(settings)) {
+      check.requireNoExternalLog();
       if (!embedded.exists()) {
-        check.requireOnly(Set.of());
+        check.requireOnly(Set.of(), Optional.empty());
       }
-    } else if (check.marker().isEmpty() && embedded.exists()) {
-      check.recovered(embedded.moveIfRestored(settings));
+    } else if (embedded.exists()) {
+      check.recovered(embedded.moveIfRestored(settings, check));
     }
   }
 
@@ -119,18 +124,22 @@ public final class PeerDataCheck implements PeerPersistence.Guard {
 
   @Override
   public void recovered(Recovered journal) {
+    requireNoExternalLog();
     var identity = journal.identity().filter(PeerIdentity::hasGroup);
     if (identity.isEmpty()) {
       requireNoEmbeddedLog();
-      requireOnly(Set.of());
+      requireOnly(Set.of(), Optional.of(journal));
       return;
     }
     // A peer that was forced into a new group keeps the snapshot file of an earlier group.
     var own = new HashSet<GroupId>();
     own.add(identity.get().group());
     own.add(identity.get().formerGroup());
-    journal.snapshot().map(SnapshotMeta::id).flatMap(this::groupOf).ifPresent(own::add);
-    requireOnly(own);
+    journal
+        .snapshot()
+        .flatMap(meta -> SnapshotDirectory.header(directory, meta.id()))
+        .ifPresent(header -> own.add(groupOf(header)));
+    requireOnly(own, Optional.of(journal));
     joined(identity.get().group());
   }
 
@@ -161,25 +170,41 @@ public final class PeerDataCheck implements PeerPersistence.Guard {
     }
   }
 
-  private void requireOnly(Set<GroupId> own) {
+  /** The embedded journal may hold an outdated log of the same group; see {@link EmbeddedLog}. */
+  private void requireNoExternalLog() {
+    if (PeerStorage.usesEmbeddedJournal(settings)) {
+      marker()
+          .ifPresent(marker -> {
+            throw foreignData("another journal", useJournal(marker.pluginId()));
+          });
+    }
+  }
+
+  private void requireOnly(Set<GroupId> own, Optional<Recovered> journal) {
     var marker = marker().filter(it -> !own.contains(it.group()));
     if (marker.isPresent()) {
       var pluginId = marker.get().pluginId();
       throw foreignData(
-          marker.get().group(),
+          unknown(marker.get().group()),
           pluginId.equals(settings.wal().journalPluginId())
               ? "Connect that journal to the database that this peer used before."
               : useJournal(pluginId));
     }
     try {
       for (var item : SnapshotDirectory.list(directory)) {
-        var owner = item.id().filter(_ -> item.isCommitted()).flatMap(this::groupOf);
-        if (owner.isPresent() && !own.contains(owner.get())) {
+        if (!item.isCommitted()) {
+          continue;
+        }
+        var header = item.id().flatMap(id -> SnapshotDirectory.header(directory, id));
+        // A member of a group deals with its corrupt snapshots itself.
+        if (header.isEmpty() && own.isEmpty()) {
           throw foreignData(
-              owner.get(),
-              "Start the node with its former pekko-raft.wal.journal-plugin-id, database,"
-                  + " pekko-raft.data-dir and pekko-raft.snapshots.dir. A restored directory needs"
-                  + " an empty database.");
+              "an unknown group, whose snapshot " + item.file().getFileName() + " can't be read",
+              USE_FORMER_SETTINGS);
+        }
+        var foreign = header.filter(it -> !own.contains(groupOf(it)) && !isLeftover(it, journal));
+        if (foreign.isPresent()) {
+          throw foreignData(unknown(groupOf(foreign.get())), USE_FORMER_SETTINGS);
         }
       }
     } catch (IOException e) {
@@ -187,10 +212,30 @@ public final class PeerDataCheck implements PeerPersistence.Guard {
     }
   }
 
-  /** Returns the group in the header of a snapshot, or empty if the header can't be read. */
-  private Optional<GroupId> groupOf(SnapshotId id) {
-    return SnapshotDirectory.header(directory, id)
-        .map(meta -> ConfigurationFormat.groupOf(meta.configuration()));
+  /**
+   * Returns true if a loss-of-quorum recovery of this journal has left the snapshot behind. A
+   * recovery commits the first snapshot of the new group before the journal names that group, and
+   * leaves the older snapshots until the peer starts. It keeps the peer's incarnation, or uses the
+   * new group's id as the incarnation if the journal is empty.
+   */
+  private boolean isLeftover(SnapshotMeta header, Optional<Recovered> journal) {
+    var owner = groupOf(header);
+    var members = ConfigurationFormat.decode(owner, header.configuration());
+    var incarnation = members.configuration().incarnationOf(peer);
+    var index = header.position().index();
+    if (index.value() == 1 && incarnation.equals(Optional.of(Incarnation.of(owner.value())))) {
+      return true;
+    }
+    var isFirst = members.version().equals(index);
+    return journal
+        .filter(it -> isFirst || it.base().index().isAtLeast(index))
+        .flatMap(Recovered::identity)
+        .filter(it -> incarnation.equals(Optional.of(it.incarnation())))
+        .isPresent();
+  }
+
+  private static GroupId groupOf(SnapshotMeta header) {
+    return ConfigurationFormat.groupOf(header.configuration());
   }
 
   private Optional<Marker> marker() {
@@ -207,13 +252,17 @@ public final class PeerDataCheck implements PeerPersistence.Guard {
     return "Set pekko-raft.wal.journal-plugin-id = \"" + pluginId + "\".";
   }
 
-  private IllegalStateException foreignData(GroupId owner, String advice) {
+  private static String unknown(GroupId owner) {
+    return "the group with id " + owner + ", of which that journal has no record";
+  }
+
+  private IllegalStateException foreignData(String owner, String advice) {
     return refusal(
         "["
             + directory
-            + "] belongs to the group with id "
+            + "] belongs to "
             + owner
-            + ", of which that journal has no record. "
+            + ". "
             + advice
             + " If that data is no longer needed, move that directory away.");
   }
