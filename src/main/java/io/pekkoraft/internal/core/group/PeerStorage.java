@@ -305,20 +305,27 @@ public final class PeerStorage {
    */
   public static CompletionStage<Done> erase(
       ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {
-    // Delete the journal last. If a crash left snapshots without a journal, PeerDataCheck would
-    // take
-    // them for the data of an unknown group.
+    // The order makes an interrupted call repeatable. PeerDataCheck takes snapshots without a
+    // journal for another group's data, and GroupDeletion finds an external journal's peers by
+    // their directories.
+    var directory = snapshotDirectory(group, peer, settings);
+    var simulated = SimulatedRuntime.of(system);
     return CompletableFuture.runAsync(
             () -> {
               SnapshotDirectories.get(system).unregister(group, peer);
-              SimulatedRuntime.of(system)
-                  .ifPresentOrElse(
-                      runtime -> runtime.deleteSnapshots(group, peer),
-                      () -> deleteSnapshots(snapshotDirectory(group, peer, settings)));
+              simulated.ifPresentOrElse(
+                  runtime -> runtime.deleteSnapshots(group, peer), () -> deleteFilesIn(directory));
             },
             RaftDispatchers.blocking(system))
         .thenCompose(deleted -> eraseJournal(system, group, peer, settings))
-        .thenApplyAsync(done -> done, RaftDispatchers.blocking(system));
+        .thenApplyAsync(
+            done -> {
+              if (simulated.isEmpty()) {
+                deleteDirectory(directory);
+              }
+              return done;
+            },
+            RaftDispatchers.blocking(system));
   }
 
   static CompletionStage<Done> eraseJournal(
@@ -334,7 +341,13 @@ public final class PeerStorage {
     return erased;
   }
 
-  private static void deleteSnapshots(Path ofPeer) {
+  private static void deleteFilesIn(Path ofPeer) {
+    Stream.ofNullable(ofPeer.toFile().listFiles())
+        .flatMap(Stream::of)
+        .forEach(file -> FileSnapshotStorage.delete(file.toPath()));
+  }
+
+  private static void deleteDirectory(Path ofPeer) {
     FileSnapshotStorage.delete(ofPeer);
     ofPeer.getParent().toFile().delete(); // Deletes the group's directory only if it is now empty.
   }
