@@ -229,7 +229,10 @@ public final class GroupFormation {
     return !discoveredFounders().equals(Configuration.NONE) && network().mayHaveUnlistedMembers();
   }
 
-  /** Returns true if this peer is still listening, or a later member of a group has answered. */
+  /**
+   * Returns true if this peer is still listening, or a later member of a group has answered. An
+   * answer never expires, because silence may only mean that the group has become unreachable.
+   */
   private boolean mayGroupExist() {
     return listeningRoundsLeft > 0
         || (looksForLaterMembers()
@@ -551,7 +554,13 @@ public final class GroupFormation {
           + groupsOfOthers.get(groupsOfOthers.firstKey())
           + ". Add "
           + setup.id()
-          + " to that group";
+          + " to that group"
+          + (founders.contains(setup.id())
+              ? ". To bootstrap a new group instead, call RaftGroup.delete on the nodes of "
+                  + groupsOfOthers.keySet()
+                  + " or stop them for good, and then restart "
+                  + setup.id()
+              : "");
     }
     if (founders.equals(Configuration.NONE)) {
       return "belongs to no group and waits until a group adds it. Add "

@@ -103,6 +103,15 @@ class GroupFormationTest {
   }
 
   @Test
+  @DisplayName("a founder that has heard from a later member says how to found a new group anyway")
+  void laterMemberAnswers() {
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(envelope(GROUP, new OtherGroup(P4)));
+    assertThat(peer.status().groupProblem().orElseThrow())
+        .contains("Add p1 to that group", "RaftGroup.delete", "restart p1");
+  }
+
+  @Test
   @DisplayName("a single founder founds its group at once")
   void singleFounder() {
     var peer = given().withoutGroup(Configuration.of(List.of(P1)), Optional.empty()).follower();
