@@ -1,6 +1,7 @@
 package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.CborSerializable;
 import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.store.replica.StoreCache;

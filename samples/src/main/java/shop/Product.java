@@ -1,5 +1,6 @@
 package shop;
 
+import io.pekkoraft.CborSerializable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.pattern.StatusReply;

@@ -1,5 +1,6 @@
 package shop;
 
+import io.pekkoraft.CborSerializable;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewIndex;

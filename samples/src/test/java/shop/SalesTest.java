@@ -21,7 +21,6 @@ class SalesTest {
               """
               include classpath("pekko-raft-persistence")
               include classpath("pekko-raft-test")
-              pekko.actor.serialization-bindings."shop.CborSerializable" = jackson-cbor
               """));
 
   @AfterEach
