@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
@@ -15,6 +17,8 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
@@ -141,13 +145,95 @@ class ChangedValueTest {
   @Test
   @DisplayName("an entry from before the upgrade was finalized starts its timer as in 0.4.0")
   void timerOfRelease040() {
-    var codec = new PekkoCommandCodec(SerializationExtension.get(kit.system()));
+    var codec = commandCodec();
     var start = new TimerChange.Start("later", Duration.ZERO, new Order(new Discounted()));
 
     assertThat(
             new TimerChanges(codec, () -> true)
                 .apply(List.of(start), LogIndex.of(1), RuntimeState.INITIAL))
         .hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a changed timer is not started by a machine that changes its state in place")
+  void timerOfMutableState() {
+    var timers = new TimerChanges(commandCodec(), () -> false);
+    var start = new TimerChange.Start("later", Duration.ZERO, new Order(new Discounted()));
+    var finalized = RuntimeState.INITIAL.withFormatVersion(FormatVersions.OF_0_5_0);
+
+    assertThatThrownBy(() -> timers.apply(List.of(start), LogIndex.of(1), finalized))
+        .isInstanceOf(CannotApplyException.class)
+        .hasMessageContainingAll(CHANGE, "Deploy a release");
+  }
+
+  @JsonTypeInfo(
+      use = JsonTypeInfo.Id.NAME,
+      include = JsonTypeInfo.As.EXISTING_PROPERTY,
+      property = "type",
+      defaultImpl = Credit.class)
+  sealed interface Entry {}
+
+  record Credit(long cents) implements Entry {}
+
+  @JsonTypeName("Debit")
+  record Debit(long cents) implements Entry {
+    public String getType() {
+      return "Debit";
+    }
+  }
+
+  record Fee(long cents, String reason) implements Entry {
+    public String getType() {
+      return reason.substring(0, reason.indexOf(':')); // Throws without a colon.
+    }
+  }
+
+  record Book(Entry entry) implements Command<Long>, CborSerializable {}
+
+  @Test
+  @DisplayName("a command is refused if the followers would take it for the default subtype")
+  void unwrittenTypeId() {
+    var fee = new Book(new Fee(5, "late"));
+
+    assertThatThrownBy(() -> commandCodec().encodeProposal(fee))
+        .hasMessageContaining("Book.entry changes from Fee to Credit");
+  }
+
+  @Test
+  @DisplayName("a default subtype without a getter for its id is told from a subtype that has one")
+  void defaultSubtype() {
+    var commands = commandCodec();
+    var events = new PayloadCodec(kit.system());
+    for (var book : List.of(new Book(new Credit(5)), new Book(new Debit(5)))) {
+      var start = new TimerChange.Start("later", Duration.ZERO, book);
+      var replayed =
+          new TimerChanges(commands, () -> true)
+              .apply(List.of(start), LogIndex.of(1), RuntimeState.INITIAL);
+
+      assertThat(commands.decode(replayed.iterator().next().command())).isEqualTo(book);
+      assertThat(commands.decode(commands.encodeProposal(book).bytes())).isEqualTo(book);
+      assertThat(commands.decodeRequest(commands.encodeRequest(book))).isEqualTo(book);
+      assertThat(events.decode(events.encodeAsync(book).join())).isEqualTo(book);
+    }
+  }
+
+  record Note(String text) implements CborSerializable {
+    Note {
+      text = text.replace("&", "&amp;");
+    }
+  }
+
+  @Test
+  @DisplayName("a rare value that changes is refused after many values of its class have survived")
+  void rareValue() {
+    var codec = new PayloadCodec(kit.system());
+    for (var i = 0; i < 100; i++) {
+      codec.encodeAsync(new Note("plain")).join();
+      codec.encodeAsync(new Basket(List.of("tea"))).join();
+    }
+
+    assertRefused(new Note("&"), "Note.text changes");
+    assertRefused(new Basket(new Tagged()), "Basket.items changes from Tagged to ArrayList");
   }
 
   record Price(long cents) implements CborSerializable {
@@ -213,6 +299,10 @@ class ChangedValueTest {
 
     assertThat(codec.encodeAsync(new Signed(hashes, EnumSet.of(TimeUnit.DAYS)))).isCompleted();
     assertThat(codec.encodeAsync(new OwnOrder(new Discounted()))).isCompleted();
+  }
+
+  private PekkoCommandCodec commandCodec() {
+    return new PekkoCommandCodec(SerializationExtension.get(kit.system()));
   }
 
   private void assertRefused(Object event, String change) {

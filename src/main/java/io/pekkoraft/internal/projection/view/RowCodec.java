@@ -140,7 +140,10 @@ final class RowCodec<R> {
     Payload payload;
     var checked = new AtomicReference<>();
     try {
-      payload = CompletionStages.await(serializer.encode(row, checked::set));
+      // The copy must be the one that decode() gives the readers.
+      payload =
+          CompletionStages.await(
+              MissingTypeIds.readAsDefault(() -> serializer.encode(row, checked::set)));
     } catch (Exception e) {
       var message = nameOf(key) + " can't be stored: " + e.getMessage();
       throw serializer.hasAsyncSerializerFor(row)

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.core.common.digest.ReadBackComparison;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
@@ -108,12 +109,11 @@ public final class PayloadCodec {
   /**
    * Describes how a row of a view (a read model that is kept in the event store) differs from the
    * copy that results from serializing and deserializing it. Returns empty if no difference is
-   * found, or if the row's serializer is not a Jackson serializer. The serializer may round the
-   * dates and times in a row. This does not count as a difference, because all readers of the view
-   * receive the same rounded values.
+   * found, or if the row's serializer is not a Jackson serializer. See {@link
+   * ReadBackComparison#differenceOfRow}.
    */
   public Optional<String> differenceOfRow(Object row, Object readBack) {
-    return RoundTrip.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
+    return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
   }
 
   /**

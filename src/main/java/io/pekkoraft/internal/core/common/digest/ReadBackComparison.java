@@ -150,12 +150,12 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. A {@link Date}
-   * or a {@code java.time} value may be read back as another value of the same class, because
-   * {@code @JsonFormat} can make the serializer round it or convert it to another time zone. An
-   * {@code EnumSet} or {@code EnumMap} may be read back as an ordinary collection. If the row uses
-   * the application's own binding to a Jackson serializer instead of {@code CborSerializable}, sets
-   * and maps are compared only by their elements, and not by their order.
+   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. An {@code
+   * EnumSet} or {@code EnumMap} may be read back as an ordinary collection. If the row uses the
+   * application's own binding to a Jackson serializer instead of {@code CborSerializable}, sets and
+   * maps are compared only by their elements, and not by their order. A {@link Date} or a {@code
+   * java.time} value may then also be read back as another value of the same class, because
+   * {@code @JsonFormat} can make the serializer round it or convert it to another time zone.
    */
   public static Optional<String> differenceOfRow(
       Serializer serializer, Object written, @Nullable Object read) {
@@ -255,13 +255,14 @@ public final class ReadBackComparison {
    * must keep even this difference, because the peers compare their states.
    */
   private Object normalized(Object value) {
-    return purpose == Purpose.VALUE || purpose == Purpose.TIMER
+    return purpose != Purpose.STATE && purpose != Purpose.REPORT
         ? TimeZones.normalized(value)
         : value;
   }
 
   private boolean isIgnoredTime(Object value) {
     return purpose == Purpose.ROW
+        && !isOfMarker
         && (value.getClass().getPackageName().equals("java.time") || value instanceof Date);
   }
 

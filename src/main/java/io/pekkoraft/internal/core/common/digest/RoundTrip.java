@@ -87,12 +87,8 @@ public final class RoundTrip {
   public static void requireKept(
       Serializer serializer, Object written, Supplier<@Nullable Object> readBack)
       throws RoundTripException {
-    if (serializer instanceof CborValueSerializer) {
-      var difference =
-          unlessLossless(
-              serializer,
-              written,
-              () -> ReadBackComparison.differenceOfValue(serializer, written, readBack.get()));
+    if (serializer instanceof CborValueSerializer own && !own.losslessTypes().isKept(written)) {
+      var difference = ReadBackComparison.differenceOfValue(serializer, written, readBack.get());
       if (difference.isPresent()) {
         throw changed(written, difference.get());
       }
@@ -100,8 +96,8 @@ public final class RoundTrip {
   }
 
   /**
-   * Describes how the command of a timer differs from its copy. Unlike {@link #requireKept}, the
-   * result does not depend on earlier values, so that it is the same on all peers.
+   * Describes how the command of a timer differs from its copy. Unlike with {@link #requireKept},
+   * the order of sets and maps is ignored, so that the result is the same on all peers.
    */
   public static Optional<String> changeOfTimer(
       Serializer serializer, Object command, @Nullable Object read) {
@@ -109,19 +105,6 @@ public final class RoundTrip {
         ? ReadBackComparison.differenceOfTimer(serializer, command, read)
             .map(it -> changed(command, it).getMessage())
         : Optional.empty();
-  }
-
-  /** Like {@link ReadBackComparison#differenceOfRow}, but skips a class that cannot lose data. */
-  public static Optional<String> differenceOfRow(Serializer serializer, Object row, Object read) {
-    return unlessLossless(
-        serializer, row, () -> ReadBackComparison.differenceOfRow(serializer, row, read));
-  }
-
-  private static Optional<String> unlessLossless(
-      Serializer serializer, Object written, Supplier<Optional<String>> comparison) {
-    return serializer instanceof CborValueSerializer own
-        ? own.losslessTypes().difference(written.getClass(), comparison)
-        : comparison.get();
   }
 
   /**

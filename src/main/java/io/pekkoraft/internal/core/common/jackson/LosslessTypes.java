@@ -10,6 +10,8 @@ import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -17,35 +19,59 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides once for each class whether serialization can change its values, so that only the values
  * of such classes have to be compared with their deserialized copies. Thread-safe.
  *
- * <p>A class is lossless if it consists of records without annotations, sealed interfaces, enums,
- * lists and common scalars. Everything else counts as lossy. For example, a {@code Set} may have a
- * comparator, and a null in a field of type {@code Optional} is read as an empty {@code Optional}.
+ * <p>A class is lossless if it consists of records without annotations that {@linkplain RecordCode
+ * keep their components}, sealed interfaces, enums, lists, maps and common scalars. Everything else
+ * counts as lossy. For example, a null in a field of type {@code Optional} is read as an empty
+ * {@code Optional}.
+ *
+ * <p>The declaration of a list or a map does not rule out a comparator or a subclass with fields,
+ * so the classes of these collections are checked in each value.
  */
 public final class LosslessTypes {
-  /**
-   * The number of values of a lossless class that are compared nevertheless. The declarations do
-   * not show a constructor that changes its arguments each time, such as one that reads the clock.
-   */
-  private static final int TRIALS = 16;
+  private static final Set<Class<?>> KEYS =
+      Set.of(String.class, Integer.class, Long.class, UUID.class);
 
-  private static final int ALWAYS = -1;
+  private static final Set<Class<?>> PLAIN_MAPS =
+      Set.of(
+          HashMap.class,
+          LinkedHashMap.class,
+          Map.of().getClass(),
+          Map.of(1, 1).getClass(),
+          Collections.emptyMap().getClass());
+
+  /** The accessors of the components of a record that may contain a collection. */
+  private static final ClassValue<List<Method>> NESTED =
+      new ClassValue<>() {
+        @Override
+        protected List<Method> computeValue(Class<?> type) {
+          var accessors =
+              Arrays.stream(type.getRecordComponents())
+                  .filter(it -> mayContainCollection(it.getType()))
+                  .map(RecordComponent::getAccessor)
+                  .toList();
+          accessors.forEach(Method::trySetAccessible);
+          return accessors;
+        }
+      };
 
   /**
    * A demanding value of each scalar type. The type is lossless if the value survives, which the
@@ -72,41 +98,62 @@ public final class LosslessTypes {
           LocalDateTime.of(1901, 2, 3, 14, 5, 6, 7));
 
   private final ObjectMapper mapper;
-  private final Map<Class<?>, AtomicInteger> remainingTrials = new ConcurrentHashMap<>();
+  private final Map<Class<?>, Boolean> classes = new ConcurrentHashMap<>();
 
   public LosslessTypes(ObjectMapper mapper) {
     this.mapper = mapper;
   }
 
-  /**
-   * Returns the difference that {@code comparison} finds between a value of the class and its copy.
-   * Returns empty without calling it if the class is known to be lossless.
-   */
-  public Optional<String> difference(Class<?> type, Supplier<Optional<String>> comparison) {
-    var remaining = remainingTrialsOf(type);
-    if (remaining.get() == 0) {
-      return Optional.empty();
+  /** Returns true if the deserialized copy of the value is certain to be equal to it. */
+  public boolean isKept(Object value) {
+    var isLossless = classes.get(value.getClass());
+    if (isLossless == null) {
+      isLossless = isLossless(mapper.constructType(value.getClass()), new HashSet<>());
+      classes.put(value.getClass(), isLossless);
     }
-    var difference = comparison.get();
-    if (remaining.get() > 0) {
-      remaining.updateAndGet(it -> difference.isPresent() ? ALWAYS : it > 0 ? it - 1 : it);
+    try {
+      return isLossless && hasPlainCollections(value);
+    } catch (ReflectiveOperationException inaccessible) {
+      return false;
     }
-    return difference;
   }
 
-  private AtomicInteger remainingTrialsOf(Class<?> type) {
-    var known = remainingTrials.get(type);
-    if (known != null) {
-      return known;
+  private static boolean hasPlainCollections(@Nullable Object value)
+      throws ReflectiveOperationException {
+    if (value instanceof Record) {
+      for (var accessor : NESTED.get(value.getClass())) {
+        if (!hasPlainCollections(accessor.invoke(value))) {
+          return false;
+        }
+      }
+    } else if (value instanceof List<?> list) {
+      return list.getClass().getClassLoader() == null && havePlainCollections(list);
+    } else if (value instanceof Map<?, ?> map) {
+      return PLAIN_MAPS.contains(map.getClass()) && havePlainCollections(map.values());
     }
-    var trials = isLossless(mapper.constructType(type), new HashSet<>()) ? TRIALS : ALWAYS;
-    return remainingTrials.computeIfAbsent(type, _ -> new AtomicInteger(trials));
+    return true;
+  }
+
+  private static boolean havePlainCollections(Collection<?> values)
+      throws ReflectiveOperationException {
+    for (var value : values) {
+      if (!hasPlainCollections(value)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean mayContainCollection(Class<?> type) {
+    return type.isRecord() || (type.isInterface() && type != ActorRef.class);
   }
 
   private boolean isLossless(JavaType type, Set<Class<?>> visited) {
     var raw = type.isPrimitive() ? ClassUtil.wrapperType(type.getRawClass()) : type.getRawClass();
     if (raw == List.class) {
       return isLossless(type.getContentType(), visited);
+    } else if (raw == Map.class) {
+      return keepsEntries(type) && isLossless(type.getContentType(), visited);
     } else if (raw == ActorRef.class) {
       return true;
     } else if (raw.getTypeParameters().length > 0) {
@@ -116,7 +163,10 @@ public final class LosslessTypes {
     }
     try {
       if (raw.isRecord()) {
-        return isPlain(type, BeanDeserializer.class) && hasLosslessComponents(type, visited);
+        return isPlain(type, BeanDeserializer.class)
+            && RecordCode.keepsComponents(
+                raw, it -> it.getType().isArray() || mayContainCollection(it.getType()))
+            && hasLosslessComponents(type, visited);
       } else if (raw.isInterface() && SealedTypeNames.isSealed(raw)) {
         return isPlain(type, AbstractDeserializer.class)
             && Arrays.stream(raw.getPermittedSubclasses())
@@ -132,6 +182,26 @@ public final class LosslessTypes {
         }
       }
       return !samples.isEmpty();
+    } catch (IOException | RuntimeException notSerializable) {
+      return false;
+    }
+  }
+
+  /** Returns true if a map keeps its keys, their order, and null values. */
+  private boolean keepsEntries(JavaType type) {
+    var keyType = type.getKeyType().getRawClass();
+    if (!KEYS.contains(keyType)) {
+      return false;
+    }
+    var sample = new LinkedHashMap<Object, @Nullable Object>();
+    // The keys of each type are in descending order, to detect a mapper that sorts them.
+    Stream.of(Stream.of("b", Integer.MAX_VALUE, new UUID(2, 1)), SCALARS.stream(), Stream.of(-1L))
+        .flatMap(keys -> keys)
+        .filter(keyType::isInstance)
+        .forEach(key -> sample.put(key, null));
+    try {
+      Map<?, ?> copy = mapper.readValue(mapper.writerFor(type).writeValueAsBytes(sample), type);
+      return List.copyOf(sample.entrySet()).equals(List.copyOf(copy.entrySet()));
     } catch (IOException | RuntimeException notSerializable) {
       return false;
     }

@@ -1,8 +1,10 @@
 package io.pekkoraft.internal.core.common.jackson;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.type.WritableTypeId;
 import com.fasterxml.jackson.databind.AnnotationIntrospector;
 import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
@@ -18,6 +20,7 @@ import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
 import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import com.fasterxml.jackson.databind.jsontype.impl.AsExistingPropertyTypeSerializer;
 import com.fasterxml.jackson.databind.jsontype.impl.AsPropertyTypeDeserializer;
 import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
@@ -36,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * would become a credit.
  *
  * <p>The subtype is therefore deduced from the stored fields. If the fields fit several subtypes,
- * the read fails.
+ * the read fails. To keep new data unambiguous, the {@code defaultImpl} is written with its id even
+ * if it has no such property.
  */
 public final class MissingTypeIds extends NopAnnotationIntrospector {
   /** Set for each applied command, for which binding a {@code ScopedValue} would be too slow. */
@@ -118,7 +122,10 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
     @Override
     public @Nullable TypeSerializer buildTypeSerializer(
         SerializationConfig config, JavaType type, Collection<NamedType> subtypes) {
-      return original.buildTypeSerializer(config, type, subtypes);
+      var writer = original.buildTypeSerializer(config, type, subtypes);
+      return writer != null && writer.getClass() == AsExistingPropertyTypeSerializer.class
+          ? new Writer(writer, getDefaultImpl(), subtypes)
+          : writer;
     }
 
     @Override
@@ -129,6 +136,39 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
           ? new Reader((AsPropertyTypeDeserializer) reader, null, subtypes)
           : reader;
     }
+  }
+
+  private final class Writer extends AsExistingPropertyTypeSerializer {
+    private final @Nullable Class<?> defaultImpl;
+    private final Collection<NamedType> subtypes;
+
+    Writer(
+        TypeSerializer original, @Nullable Class<?> defaultImpl, Collection<NamedType> subtypes) {
+      super(original.getTypeIdResolver(), null, original.getPropertyName());
+      this.defaultImpl = defaultImpl;
+      this.subtypes = subtypes;
+    }
+
+    @Override
+    public AsExistingPropertyTypeSerializer forProperty(@Nullable BeanProperty property) {
+      return this;
+    }
+
+    @Override
+    public WritableTypeId writeTypePrefix(JsonGenerator out, WritableTypeId id) throws IOException {
+      var type = id.forValue.getClass();
+      if (type == defaultImpl
+          && !written.of(type).types().containsKey(_typePropertyName)
+          && !hasIdGetter(type, _typePropertyName)
+          && subtypes.stream().anyMatch(it -> hasIdGetter(it.getType(), _typePropertyName))) {
+        id.include = WritableTypeId.Inclusion.METADATA_PROPERTY;
+      }
+      return super.writeTypePrefix(out, id);
+    }
+  }
+
+  private boolean hasIdGetter(Class<?> subtype, String property) {
+    return written.of(subtype).recordGetters().contains(property);
   }
 
   private final class Reader extends AsPropertyTypeDeserializer {
@@ -163,8 +203,12 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
         object.append(fields);
       }
       object.writeEndObject();
-      var subtype =
-          context.constructSpecializedType(_baseType, choose(candidates, namesIn(object)));
+      var stored = namesIn(object);
+      if (stored.contains(_typePropertyName)) {
+        // The id was written, but is null.
+        return super._deserializeTypedUsingDefaultImpl(in, context, fields, problem);
+      }
+      var subtype = context.constructSpecializedType(_baseType, choose(candidates, stored));
       return context
           .findContextualValueDeserializer(subtype, _property)
           .deserialize(object.asParserOnFirstToken(), context);
@@ -177,7 +221,7 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
         candidates.add(_defaultImpl.getRawClass());
       }
       for (var subtype : subtypes) {
-        if (written.of(subtype.getType()).recordGetters().contains(_typePropertyName)) {
+        if (hasIdGetter(subtype.getType(), _typePropertyName)) {
           candidates.add(subtype.getType());
         }
       }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.Module;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
@@ -19,10 +20,11 @@ import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  * Rejects a stored object that has a field which its class does not know, and also lacks a field
  * that the class declares. That is how a renamed field looks, whose value Jackson would silently
  * replace with 0 or null.
+ *
+ * <p>Two cases need more evidence, because unchanged or merely reduced classes have them too. A
+ * field that {@code @JsonInclude} may omit counts as lacking only if an unknown value of its kind
+ * is stored in its place. A stored name that the class has only as a getter counts as unknown only
+ * if the getter no longer returns the stored value.
  *
  * <p>Recording the fields of every object would slow down each read. A read therefore only notices
  * whether any field was unknown. If so, the data is read again with a {@linkplain #checkingCopyOf
@@ -41,7 +48,7 @@ public final class RenamedFields {
       ThreadLocal.withInitial(() -> new long[1]);
 
   /** The unknown fields of the object that a checking mapper is reading. */
-  private static final ScopedValue<Set<String>> UNKNOWN = ScopedValue.newInstance();
+  private static final ScopedValue<Map<String, JsonNode>> UNKNOWN = ScopedValue.newInstance();
 
   private RenamedFields() {}
 
@@ -81,15 +88,18 @@ public final class RenamedFields {
               JsonParser in,
               JsonDeserializer<?> deserializer,
               Object bean,
-              String name) {
-            var type = bean instanceof Class<?> it ? it : bean.getClass();
-            if (isForeign(name, written.of(type))) {
-              UNKNOWN_COUNT.get()[0]++;
-              if (UNKNOWN.isBound()) {
-                UNKNOWN.get().add(name);
-              }
+              String name)
+              throws IOException {
+            var names = written.of(bean instanceof Class<?> it ? it : bean.getClass());
+            if (!isForeign(name, names) && !mayBeFormerField(name, in.currentToken(), names)) {
+              return false;
             }
-            return false;
+            UNKNOWN_COUNT.get()[0]++;
+            if (!UNKNOWN.isBound()) {
+              return false;
+            }
+            UNKNOWN.get().put(name, context.readTree(in));
+            return true;
           }
         });
     context.addBeanDeserializerModifier(
@@ -111,6 +121,14 @@ public final class RenamedFields {
     return !name.startsWith("@") && !written.possible().contains(name);
   }
 
+  /** Returns true if the name is that of a getter, and another field could hold its value. */
+  private static boolean mayBeFormerField(
+      String name, JsonToken token, WrittenFields.Names written) {
+    return written.types().containsKey(name)
+        && written.certain().stream()
+            .anyMatch(it -> !it.equals(name) && written.mayHold(it, token));
+  }
+
   /** Returns a slower copy of a mapper, which throws if a field appears to have been renamed. */
   public static ObjectMapper checkingCopyOf(ObjectMapper mapper) {
     var written = new WrittenFields(mapper);
@@ -121,7 +139,7 @@ public final class RenamedFields {
           public JsonDeserializer<?> modifyDeserializer(
               DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> original) {
             return original instanceof BeanDeserializerBase
-                ? new CheckingDeserializer(original, written)
+                ? new CheckingDeserializer(original, written, mapper)
                 : original;
           }
         });
@@ -130,39 +148,77 @@ public final class RenamedFields {
 
   private static final class CheckingDeserializer extends DelegatingDeserializer {
     private final WrittenFields written;
+    private final ObjectMapper mapper;
 
-    CheckingDeserializer(JsonDeserializer<?> original, WrittenFields written) {
+    CheckingDeserializer(JsonDeserializer<?> original, WrittenFields written, ObjectMapper mapper) {
       super(original);
       this.written = written;
+      this.mapper = mapper;
     }
 
     @Override
     protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> original) {
-      return new CheckingDeserializer(original, written);
+      return new CheckingDeserializer(original, written, mapper);
     }
 
     @Override
     public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
         throws IOException {
       var recorder = new NameRecorder(in);
-      var unknown = new LinkedHashSet<String>();
+      var unknown = new LinkedHashMap<String, JsonNode>();
       var value =
           ScopedValue.where(UNKNOWN, unknown).call(() -> super.deserialize(recorder, context));
       if (value != null && !unknown.isEmpty() && _delegatee instanceof BeanDeserializerBase bean) {
-        var names = written.of(value.getClass());
-        var foreign = unknown.stream().filter(it -> isForeign(it, names)).toList();
-        var missing = new ArrayList<>(names.certain());
-        missing.removeIf(it -> bean.findProperty(it) == null);
-        for (var name : recorder.names) {
-          // The lookup resolves aliases.
-          var property = bean.findProperty(name);
-          missing.remove(property == null ? name : property.getName());
-        }
-        if (!foreign.isEmpty() && !missing.isEmpty()) {
-          throw renamed(value.getClass(), foreign, missing);
-        }
+        // The lookup resolves aliases.
+        var stored =
+            recorder.names.stream()
+                .map(it -> bean.findProperty(it) == null ? it : bean.findProperty(it).getName())
+                .toList();
+        var declared = new ArrayList<>(written.of(value.getClass()).types().keySet());
+        declared.removeIf(it -> bean.findProperty(it) == null);
+        requireNoRename(value, unknown, stored, declared);
       }
       return value;
+    }
+
+    private void requireNoRename(
+        Object value, Map<String, JsonNode> unknown, List<String> stored, List<String> declared) {
+      var names = written.of(value.getClass());
+      var former = new LinkedHashSet<String>();
+      var missing = new LinkedHashSet<String>();
+      for (var field : declared.stream().filter(it -> !stored.contains(it)).toList()) {
+        unknown.forEach((name, content) -> {
+          var fits = names.mayHold(field, content.asToken());
+          var isRename =
+              names.certain().contains(field)
+                  ? isForeign(name, names) || (fits && !stillReturns(value, name, content))
+                  : fits
+                      && isForeign(name, names)
+                      && !names.recordGetters().contains(name)
+                      && countBefore(name, stored, declared)
+                          == countBefore(field, declared, stored);
+          if (isRename) {
+            former.add(name);
+            missing.add(field);
+          }
+        });
+      }
+      if (!missing.isEmpty()) {
+        throw renamed(value.getClass(), List.copyOf(former), List.copyOf(missing));
+      }
+    }
+
+    /** Returns the position of a name among the names that both lists have. */
+    private static long countBefore(String name, List<String> names, List<String> others) {
+      return names.stream().takeWhile(it -> !it.equals(name)).filter(others::contains).count();
+    }
+
+    private boolean stillReturns(Object value, String getter, JsonNode stored) {
+      try {
+        return stored.equals(mapper.readTree(mapper.writeValueAsBytes(value)).get(getter));
+      } catch (IOException getterFails) {
+        return false;
+      }
     }
   }
 

@@ -1,10 +1,13 @@
 package io.pekkoraft.internal.core.common.jackson;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -21,8 +24,35 @@ final class WrittenFields {
    * @param possible the names that may be written
    * @param certain the names that are written for every instance
    * @param recordGetters the names that {@link RecordGetters} decides on
+   * @param types the types of the properties, in the order in which they are written
    */
-  record Names(Set<String> possible, Set<String> certain, Set<String> recordGetters) {}
+  record Names(
+      Set<String> possible,
+      Set<String> certain,
+      Set<String> recordGetters,
+      Map<String, JavaType> types) {
+
+    /** Returns false if the type of the property rules out a value that starts with the token. */
+    boolean mayHold(String name, JsonToken token) {
+      var type = types.get(name);
+      if (type == null || token == JsonToken.VALUE_NULL) {
+        return false;
+      }
+      var content = type.isReferenceType() ? type.getReferencedType() : type;
+      var raw = content.getRawClass();
+      if (raw == boolean.class || raw == Boolean.class) {
+        return token.isBoolean();
+      } else if (Number.class.isAssignableFrom(raw) || (raw.isPrimitive() && raw != char.class)) {
+        return token.isNumeric();
+      } else if (raw == String.class) {
+        return token == JsonToken.VALUE_STRING;
+      } else if (content.isCollectionLikeType() || content.isMapLikeType()) {
+        return token.isStructStart();
+      }
+      // Most other types have several forms, but no usual one is a boolean.
+      return !token.isBoolean() || raw == Object.class;
+    }
+  }
 
   private final ObjectMapper mapper;
   private final Map<Class<?>, Names> names = new ConcurrentHashMap<>();
@@ -37,7 +67,12 @@ final class WrittenFields {
   }
 
   private Names analyze(Class<?> type) {
-    var result = new Names(new LinkedHashSet<>(), new LinkedHashSet<>(), new LinkedHashSet<>());
+    var result =
+        new Names(
+            new LinkedHashSet<>(),
+            new LinkedHashSet<>(),
+            new LinkedHashSet<>(),
+            new LinkedHashMap<>());
     var annotations = mapper.getSerializationConfig().introspectClassAnnotations(type);
     var typeInfo = annotations.getClassAnnotations().get(JsonTypeInfo.class);
     if (typeInfo != null) {
@@ -63,8 +98,11 @@ final class WrittenFields {
       return;
     }
     names.possible().add(writer.getName());
-    if (!writer.isVirtual() && !writer.isUnwrapping() && !new Inclusion(writer).mayOmit()) {
-      names.certain().add(writer.getName());
+    if (!writer.isVirtual() && !writer.isUnwrapping()) {
+      names.types().put(writer.getName(), writer.getType());
+      if (!new Inclusion(writer).mayOmit()) {
+        names.certain().add(writer.getName());
+      }
     }
   }
 

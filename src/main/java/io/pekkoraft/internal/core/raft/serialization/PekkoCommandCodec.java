@@ -86,12 +86,13 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Encoded encodeAndReadBack(Object value) {
-    return encode(value, true, false);
+    return MissingTypeIds.readAsDefault(() -> encode(value, true, false));
   }
 
   @Override
   public Encoded encodeProposal(Object command) {
-    return encode(command, true, true);
+    // The copy must be the one that decode() gives the followers.
+    return MissingTypeIds.readAsDefault(() -> encode(command, true, true));
   }
 
   @Override

@@ -24,12 +24,8 @@ import javax.tools.ToolProvider;
  * of the types implement {@code equals}, so that a test needs none of the library's comparisons.
  */
 final class AnnotatedValues {
-  /**
-   * A command of a generated class.
-   *
-   * @param hasTimeFormat whether a {@code @JsonFormat} applies to a time in the value
-   */
-  record Sample(Object value, String source, boolean hasTimeFormat) {}
+  /** A command of a generated class. */
+  record Sample(Object value, String source) {}
 
   /** The annotations, the type and an expression for the value of a property. */
   private record Property(String annotations, String type, String value) {
@@ -50,7 +46,6 @@ final class AnnotatedValues {
 
   private final Random random;
   private final StringBuilder declarations = new StringBuilder();
-  private boolean hasTimeFormat;
   private int names;
 
   private AnnotatedValues(Random random) {
@@ -73,8 +68,7 @@ final class AnnotatedValues {
     for (var generator : generators) {
       var value = loader.loadClass("generated.Case" + samples.size()).getDeclaredField("VALUE");
       value.setAccessible(true);
-      samples.add(
-          new Sample(value.get(null), generator.declarations.toString(), generator.hasTimeFormat));
+      samples.add(new Sample(value.get(null), generator.declarations.toString()));
     }
     return samples;
   }
@@ -149,7 +143,6 @@ final class AnnotatedValues {
             "pattern = \"yyyy-MM-dd HH:mm:ssXXX\"",
             "pattern = \"yyyy-MM-dd HH:mm:ssXXX\", shape = JsonFormat.Shape.STRING",
             "pattern = \"yyyy-MM-dd HH:mm:ss\", timezone = \"UTC\"");
-    hasTimeFormat |= !format.isEmpty();
     return format.isEmpty()
         ? time
         : new Property("@JsonFormat(" + format + ")", time.type(), time.value());

@@ -45,9 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 class AnnotatedValuesTest {
   private static final int JACKSON_CBOR = 33;
 
-  /** More than the number of values after which the library trusts a lossless class. */
-  private static final int REPETITIONS = 20;
-
   private List<Sample> samples;
   private ActorSystem system;
   private Serialization serialization;
@@ -94,24 +91,20 @@ class AnnotatedValuesTest {
   @DisplayName("a command is applied as it was proposed, or is refused")
   void commands() throws Exception {
     var codec = new PekkoCommandCodec(serialization);
-    check(
-        samples,
-        value -> {
-          var bytes = codec.encodeProposal(value).bytes();
-          return () -> codec.decode(bytes);
-        });
+    check(value -> {
+      var bytes = codec.encodeProposal(value).bytes();
+      return () -> codec.decode(bytes);
+    });
   }
 
   @Test
   @DisplayName("a request reaches another node as it was sent, or is refused")
   void remoteRequests() throws Exception {
     var codec = new PekkoCommandCodec(serialization);
-    check(
-        samples,
-        value -> {
-          var received = codec.decodeRequest(codec.encodeRequest(value));
-          return () -> received;
-        });
+    check(value -> {
+      var received = codec.decodeRequest(codec.encodeRequest(value));
+      return () -> received;
+    });
   }
 
   @Test
@@ -120,77 +113,66 @@ class AnnotatedValuesTest {
     var codec = new PekkoCommandCodec(serialization);
     var timers = new TimerChanges(codec, () -> true);
     var finalized = RuntimeState.INITIAL.withFormatVersion(FormatVersions.OF_0_5_0);
-    check(
-        samples,
-        value -> {
-          var start = new TimerChange.Start("timer", Duration.ZERO, (Command<?>) value);
-          var timer = timers.apply(List.of(start), LogIndex.of(1), finalized).iterator().next();
-          return () -> codec.decode(timer.command());
-        });
+    check(value -> {
+      var start = new TimerChange.Start("timer", Duration.ZERO, (Command<?>) value);
+      var timer = timers.apply(List.of(start), LogIndex.of(1), finalized).iterator().next();
+      return () -> codec.decode(timer.command());
+    });
   }
 
   @Test
   @DisplayName("a state machine's state is restored as it was, or its snapshot is refused")
   void states() throws Exception {
     var format = SnapshotFormat.serialized(serialization);
-    check(
-        samples,
-        value -> {
-          var out = new ByteArrayOutputStream();
-          format.write(value, out);
-          format.verify(value, new ByteArrayInputStream(out.toByteArray()));
-          return () -> format.read(new ByteArrayInputStream(out.toByteArray()));
-        });
+    check(value -> {
+      var out = new ByteArrayOutputStream();
+      format.write(value, out);
+      format.verify(value, new ByteArrayInputStream(out.toByteArray()));
+      return () -> format.read(new ByteArrayInputStream(out.toByteArray()));
+    });
   }
 
   @Test
   @DisplayName("an event, a snapshot or a durable state is recovered as it was, or is refused")
   void valuesOfEntities() throws Exception {
     var codec = new PayloadCodec(Adapter.toTyped(system));
-    check(
-        samples,
-        value -> {
-          var payload = codec.encodeAsync(value).join();
-          return () -> codec.decode(payload);
-        });
+    check(value -> {
+      var payload = codec.encodeAsync(value).join();
+      return () -> codec.decode(payload);
+    });
   }
 
   @Test
-  @DisplayName(
-      "a row is read as it was put, or is refused, unless a format rounds one of its times")
+  @DisplayName("a row is read as it was put, or is refused")
   void rows() throws Exception {
     var codec = new PayloadCodec(Adapter.toTyped(system));
-    check(
-        samples.stream().filter(it -> !it.hasTimeFormat()).toList(),
-        value -> {
-          var copy = new AtomicReference<>();
-          var payload = codec.encodeAsync(value, copy::set).join();
-          if (codec.differenceOfRow(value, copy.get()).isPresent()) {
-            throw new IllegalArgumentException();
-          }
-          return () -> codec.decode(payload);
-        });
+    check(value -> {
+      var copy = new AtomicReference<>();
+      var payload = MissingTypeIds.readAsDefault(() -> codec.encodeAsync(value, copy::set)).join();
+      if (codec.differenceOfRow(value, copy.get()).isPresent()) {
+        throw new IllegalArgumentException();
+      }
+      return () -> MissingTypeIds.readAsDefault(() -> codec.decode(payload));
+    });
   }
 
   /** Checks that exactly the values that survive the serializer are accepted. */
-  private void check(List<Sample> candidates, Write write) throws Exception {
+  private void check(Write write) throws Exception {
     var own = CborValueSerializer.of(serialization);
     var refused = new ArrayList<Sample>();
-    for (var sample : candidates) {
+    for (var sample : samples) {
       var survives = survives(own, sample.value());
-      for (var i = 0; i < (survives ? REPETITIONS : 1); i++) {
-        Callable<Object> read;
-        try {
-          read = write.accept(sample.value());
-        } catch (Exception refusal) {
-          assertThat(survives).as("%s%n%s", refusal, sample.source()).isFalse();
-          refused.add(sample);
-          continue;
-        }
-        assertThat(read.call()).as(sample.source()).isEqualTo(sample.value());
+      Callable<Object> read;
+      try {
+        read = write.accept(sample.value());
+      } catch (Exception refusal) {
+        assertThat(survives).as("%s%n%s", refusal, sample.source()).isFalse();
+        refused.add(sample);
+        continue;
       }
+      assertThat(read.call()).as(sample.source()).isEqualTo(sample.value());
     }
-    assertThat(refused).hasSizeBetween(candidates.size() / 10, candidates.size() * 2 / 3);
+    assertThat(refused).hasSizeBetween(samples.size() / 10, samples.size() * 2 / 3);
   }
 
   private static boolean survives(SerializerWithStringManifest serializer, Object value) {

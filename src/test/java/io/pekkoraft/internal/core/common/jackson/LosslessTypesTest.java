@@ -8,10 +8,13 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.time.DayOfWeek;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -37,12 +40,88 @@ class LosslessTypesTest {
 
   record Generic<T>(T value) {}
 
+  record Counts(Map<String, List<Long>> byName, Map<Long, Tree> byId, Map<UUID, String> byKey) {}
+
+  record Validated(long cents, String name, List<String> tags, Instant at) {
+    Validated {
+      if (cents < 0 || name.isBlank() || tags.isEmpty()) {
+        throw new IllegalArgumentException("Invalid: " + name);
+      }
+      tags = List.copyOf(Objects.requireNonNull(tags, "tags"));
+      Objects.requireNonNull(at);
+    }
+  }
+
+  record Defaulted(String name) {
+    Defaulted(String name) {
+      this.name = name.isEmpty() ? name + System.nanoTime() : name;
+    }
+  }
+
+  record Swapped(int first, int second) {
+    Swapped(int first, int second) {
+      this.first = second;
+      this.second = first;
+    }
+  }
+
+  record Counted(int count) {
+    Counted {
+      count++;
+    }
+  }
+
+  record Appended(List<String> tags) {
+    Appended {
+      tags.add("new");
+    }
+  }
+
+  record Masked(String secret) {
+    @Override
+    public String secret() {
+      return secret.substring(1);
+    }
+  }
+
+  private static final Fork TREE =
+      new Fork(List.of(new Leaf("a", 1, new byte[0], Instant.EPOCH, DayOfWeek.MONDAY)));
+
   @Test
-  @DisplayName("only the values of a class that can lose data keep being compared")
+  @DisplayName("only the values of a class that can lose data are compared")
   void decidesByClass() {
-    assertThat(List.of(Leaf.class, Fork.class)).noneMatch(this::keepsBeingCompared);
-    assertThat(List.of(Untyped.class, Formatted.class, Sorted.class, Generic.class))
-        .allMatch(this::keepsBeingCompared);
+    assertThat(List.of(TREE, new Counts(Map.of("a", List.of(1L)), Map.of(1L, TREE), null)))
+        .allMatch(this::isKept);
+    assertThat(
+            List.of(
+                new Untyped(List.of()),
+                new Formatted(Instant.EPOCH),
+                new Sorted(Set.of()),
+                new Generic<>("")))
+        .noneMatch(this::isKept);
+  }
+
+  @Test
+  @DisplayName("a record's code may validate and copy its components, but not change them")
+  void recordCode() {
+    assertThat(isKept(new Validated(1, "a", List.of("b"), Instant.EPOCH))).isTrue();
+    assertThat(
+            List.of(
+                new Defaulted("a"),
+                new Swapped(1, 1),
+                new Counted(1),
+                new Appended(new ArrayList<>()),
+                new Masked("a")))
+        .noneMatch(this::isKept);
+  }
+
+  @Test
+  @DisplayName("a value of a lossless class is compared if it holds an unusual collection")
+  void unusualCollection() {
+    var nested = new Fork(List.of(new Fork(new ArrayList<>() {})));
+
+    assertThat(isKept(new Counts(null, Map.of(1L, nested), null))).isFalse();
+    assertThat(isKept(new Counts(new TreeMap<>(), null, null))).isFalse();
   }
 
   @Test
@@ -50,20 +129,10 @@ class LosslessTypesTest {
   void applicationSettings() {
     mapper.disable(SerializationFeature.WRITE_DATE_TIMESTAMPS_AS_NANOSECONDS);
 
-    assertThat(keepsBeingCompared(Fork.class)).isTrue();
+    assertThat(isKept(TREE)).isFalse();
   }
 
-  private boolean keepsBeingCompared(Class<?> type) {
-    var types = new LosslessTypes(PlainValuesModule.addedToCopyOf(mapper));
-    var comparisons = new AtomicInteger();
-    for (var i = 0; i < 100; i++) {
-      types.difference(
-          type,
-          () -> {
-            comparisons.incrementAndGet();
-            return Optional.empty();
-          });
-    }
-    return comparisons.get() == 100;
+  private boolean isKept(Object value) {
+    return new LosslessTypes(PlainValuesModule.addedToCopyOf(mapper)).isKept(value);
   }
 }

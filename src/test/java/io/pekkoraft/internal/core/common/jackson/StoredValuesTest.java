@@ -178,6 +178,59 @@ class StoredValuesTest {
         .hasMessageContaining("@JsonAlias(\"euros\")");
   }
 
+  static final class KeptGetter implements CborSerializable {
+    long cents;
+
+    public long getBalance() {
+      return cents;
+    }
+  }
+
+  record KeptRecordGetter(long cents) implements CborSerializable {
+    public long getBalance() {
+      return cents;
+    }
+  }
+
+  static final class Grown implements CborSerializable {
+    long cents;
+    long limit;
+
+    public long getEuros() {
+      return cents / 100;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("a getter with a field's former name hides no rename, and allows an added field")
+  void getterWithFormerName(int serializer) throws IOException {
+    for (var type : List.of(KeptGetter.class, KeptRecordGetter.class)) {
+      assertThatThrownBy(() -> read(serializer, type, "{'balance':42}"))
+          .hasMessageContainingAll("[cents]", "@JsonAlias(\"balance\")");
+    }
+    assertThat(read(serializer, Grown.class, "{'cents':200,'euros':2}"))
+        .hasFieldOrPropertyWithValue("cents", 200L);
+  }
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Sparse(String owner, Long cents, String note) implements CborSerializable {}
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("a field that may be omitted counts as renamed if a like value is in its place")
+  void renamedOmittableField(int serializer) throws IOException {
+    assertThatThrownBy(() -> read(serializer, Sparse.class, "{'owner':'a','balance':42}"))
+        .hasMessageContainingAll("[cents]", "@JsonAlias(\"balance\")");
+    for (var removed :
+        List.of(
+            "{'owner':'a','gone':'text','note':'n'}",
+            "{'owner':'a','gone':null,'note':'n'}",
+            "{'owner':'a','note':'n','gone':42}")) {
+      assertThat(read(serializer, Sparse.class, removed)).isEqualTo(new Sparse("a", null, "n"));
+    }
+  }
+
   record OwnBinding(long cents) {}
 
   @Test

@@ -134,8 +134,10 @@ public final class TimerChanges {
    * expected to fail in the same way and that the change to the state can be undone.
    *
    * <p>The peer also stops if the timer would apply a different command than it was started with,
-   * until the leader has skipped the entry; see {@link #isChangedCommand}. Release 0.4.0 accepted
-   * such a timer, so this rule begins with the entry that raises the group's format version.
+   * until the leader has skipped the entry; see {@link #isChangedCommand}. If the change to the
+   * state cannot be undone, the peer restarts instead, until the class is corrected. Release 0.4.0
+   * accepted such a timer, so this rule begins with the entry that raises the group's format
+   * version.
    */
   private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;
@@ -160,8 +162,9 @@ public final class TimerChanges {
               + e.getMessage(),
           e);
     }
-    if (change.isPresent() && canUndo.getAsBoolean()) {
-      throw new CannotApplyException(CHANGED_COMMAND + change.get(), null);
+    if (change.isPresent()) {
+      var advice = canUndo.getAsBoolean() ? "" : ". Deploy a release with this fix.";
+      throw new CannotApplyException(CHANGED_COMMAND + change.get() + advice, null);
     }
     if (before.hasLegacyRules()) {
       requireAtMost(
