@@ -43,7 +43,8 @@ class ApplicationErrorTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
           // A fatal error that reached Pekko would exit the JVM.
-          ConfigFactory.parseString("pekko.jvm-exit-on-fatal-error = on")
+          ConfigFactory.parseString(
+                  "pekko.jvm-exit-on-fatal-error = on, pekko-raft.temporary-data-dir = on")
               .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
               .withFallback(ConfigFactory.load()));
 

@@ -92,6 +92,12 @@ public final class DivergenceScenarios {
     assertThat(tryRepair(cluster, source)).as("the repair from %s succeeds", source).isTrue();
     cluster.runFor(SETTLE);
     awaitQuarantined(cluster, List.of());
+    // A backup reads the newest file, which must not be that of a replaced state at the same index.
+    for (var peer : cluster.running()) {
+      assertThat(cluster.disk(peer).snapshots().committed())
+          .as("the snapshots of %s", peer)
+          .hasSize(1);
+    }
   }
 
   /** Each peer leads once, so that the answers show the state of each. */

@@ -392,6 +392,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private Behavior<Command> onKeepAside(KeepAside keep) {
+    // Let the next Retain delete the original, although its replacement may have the same index.
+    newSnapshots.remove(keep.id());
     try {
       storage().keepAside(keep.id());
     } catch (SnapshotException e) {
