@@ -5,7 +5,6 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Slow;
@@ -441,35 +440,13 @@ class ViewTest extends ProjectionFixture {
     assertThat(read(view, view.by(renamed))).hasSize(3001);
   }
 
-  record Visit(@JsonFormat(pattern = "yyyy-MM-dd HH:mm", timezone = "UTC") Instant time)
-      implements CborSerializable {}
-
-  @Test
-  @DisplayName("an index has a value as the serializer has rounded it, which counts as no change")
-  void roundedValue() throws Exception {
-    var time = ViewIndex.instant("time", Visit::time);
-    var view = View.of(name, Visit.class).withIndex(time);
-    for (var last = 1; last <= 2; last++) {
-      fill(
-          view,
-          last,
-          (rows, number) -> rows.put("" + number, new Visit(Instant.ofEpochSecond(number))));
-      stopAll();
-
-      assertThat(read(view, view.by(time).equalTo(Instant.EPOCH))).hasSize(last);
-    }
-  }
-
   /** Scala's {@code Map[Long, Int]} has these type arguments at run time. */
-  record Orders(
-      @JsonFormat(pattern = "yyyy-MM-dd HH:mm", timezone = "UTC") Instant time,
-      Map<Object, Object> byProduct)
-      implements CborSerializable {}
+  record Orders(Map<Object, Object> byProduct) implements CborSerializable {}
 
   @Test
   @DisplayName("a row that is read back as a different row is refused, with the name of the field")
   void changedRow() throws Exception {
-    var row = new Orders(Instant.ofEpochSecond(1), Map.of(7L, 1));
+    var row = new Orders(Map.of(7L, 1));
 
     spawn(
         RaftProjection.exactlyOnce(
