@@ -7,7 +7,6 @@ import io.pekkoraft.internal.core.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorSystem;
@@ -31,8 +30,7 @@ public final class StopDeadline extends AbstractActor {
   /** The exit code that the documentation assigns to a downed node. */
   private static final int EXIT_CODE = 6;
 
-  /** A JVM that has started several nodes, as tests do, does not belong to any one of them. */
-  private static final AtomicInteger NODES_IN_JVM = new AtomicInteger();
+  private static final HaltPolicy POLICY = new HaltPolicy();
 
   private final Cluster cluster = Cluster.get(getContext().getSystem());
   private final Duration margin;
@@ -45,7 +43,7 @@ public final class StopDeadline extends AbstractActor {
 
   /** Starts watching the node. Call this method once for each actor system. */
   static void enforce(ActorSystem system) {
-    NODES_IN_JVM.incrementAndGet();
+    POLICY.addNode(system.getWhenTerminated());
     var margin = DowningSettings.of(system.settings().config()).stopMargin();
     watch(system, margin, actor -> halt(system, margin, actor));
   }
@@ -83,7 +81,7 @@ public final class StopDeadline extends AbstractActor {
   }
 
   private static void halt(ActorSystem system, Duration margin, String actor) {
-    var mayHalt = NODES_IN_JVM.get() == 1 && system.settings().JvmExitOnFatalError();
+    var mayHalt = POLICY.mayHalt(system.settings().config());
     var message =
         "The actor "
             + actor
