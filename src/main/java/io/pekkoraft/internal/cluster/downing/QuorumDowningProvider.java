@@ -35,6 +35,7 @@ public final class QuorumDowningProvider extends DowningProvider {
 
   private ClusterMembers connect() {
     StopDeadline.enforce(system);
+    LeaveDeadline.enforce(system);
     return new PekkoMembers(Cluster.get(system));
   }
 }

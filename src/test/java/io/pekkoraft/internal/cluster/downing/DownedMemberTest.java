@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -30,8 +31,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@link RemovalMailbox} and {@link StopDeadline} against the real Pekko Cluster, whose
- * internals they use. The rest of the library does not run.
+ * Tests {@link RemovalMailbox}, {@link StopDeadline} and {@link LeaveDeadline} against the real
+ * Pekko Cluster, whose internals they use. The rest of the library does not run.
  */
 @Slow
 class DownedMemberTest {
@@ -139,6 +140,66 @@ class DownedMemberTest {
     } finally {
       released.complete(true);
     }
+  }
+
+  /** Starts the singleton on the oldest member, and returns once it has begun to run the task. */
+  private void runInSingleton(Runnable task) throws Exception {
+    var started = new CompletableFuture<Boolean>();
+    systems.stream()
+        .map(system -> ClusterSingleton.get(system).init(SingletonActor.of(RUNNER, "runner")))
+        .toList()
+        .getFirst()
+        .tell(() -> {
+          started.complete(true);
+          task.run();
+        });
+    await(started);
+  }
+
+  /** Starts a second member, which removes only members that have confirmed their exit. */
+  private Cluster joinSuccessor() throws Exception {
+    var successor = join();
+    DowningExtension.get(successor).setRemovalPermit(RemovalPermit.of(Set.of(), false));
+    return Cluster.get(successor);
+  }
+
+  @Test
+  @DisplayName("a node that leaves with a blocked singleton stays a member and misses the deadline")
+  void blockedWhileLeaving() throws Exception {
+    var leaving = join().classicSystem();
+    var successor = joinSuccessor();
+    var missed = new CompletableFuture<String>();
+    StopDeadline.watch(leaving, Duration.ZERO, missed::complete);
+    LeaveDeadline.enforce(leaving, Duration.ZERO);
+    var released = new CompletableFuture<Boolean>();
+    try {
+      runInSingleton(released::join);
+
+      CoordinatedShutdown.get(leaving).runAll(CoordinatedShutdown.unknownReason());
+
+      awaitUntil(() -> missed.isDone() || successor.state().members().size() == 1);
+      assertThat(successor.state().members().size()).isEqualTo(2);
+      assertThat(await(missed)).endsWith("/runner");
+    } finally {
+      released.complete(true);
+    }
+  }
+
+  @Test
+  @DisplayName("a leaving node waits for the handover of a singleton only if a member stays")
+  void handover() throws Exception {
+    var leaving = join().classicSystem();
+    runInSingleton(() -> {});
+    await(LeaveDeadline.awaitHandover(leaving, Duration.ofHours(1)));
+
+    var successor = joinSuccessor();
+    runInSingleton(() -> {});
+    var handedOver = LeaveDeadline.awaitHandover(leaving, Duration.ofHours(1));
+    assertThat(handedOver).isNotDone();
+    CoordinatedShutdown.get(leaving).runAll(CoordinatedShutdown.unknownReason());
+
+    await(handedOver);
+    awaitUntil(() -> successor.state().members().size() == 1);
   }
 
   @Test
