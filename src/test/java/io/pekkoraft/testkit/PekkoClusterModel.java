@@ -220,6 +220,11 @@ final class PekkoClusterModel implements PekkoCluster, ClusterMembers {
   }
 
   @Override
+  public boolean trustsRefusedConnections() {
+    return settings.trustRefusedConnections();
+  }
+
+  @Override
   public Optional<Duration> leaseTimeout() {
     return Optional.of(longestLease());
   }

@@ -86,6 +86,11 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   }
 
   @Override
+  public boolean trustsRefusedConnections() {
+    return DowningSettings.of(system.settings().config()).trustRefusedConnections();
+  }
+
+  @Override
   public Optional<Duration> leaseTimeout() {
     if (provider() != Provider.QUORUM) {
       return Optional.empty();

@@ -132,7 +132,7 @@ final class ClusterFounder {
       return false;
     }
     foundingVersion = Math.min(foundingVersion, table.version());
-    var holders = rules.possibleLeaseHolders();
+    var holders = rules.possibleLeaseHolders(cluster.trustsRefusedConnections());
     var wait = holders.isEmpty() ? REPORT_TIME : cluster.leaseTimeout().orElseThrow();
     if (!holders.isEmpty()) {
       logLeases(holders, wait);
@@ -158,7 +158,7 @@ final class ClusterFounder {
       LOG.info(
           "This node waits for {} s before it forms a new Pekko Cluster, because the nodes {} may"
               + " still run in the former one until their leases expire. The wait ends early if"
-              + " they all restart at their addresses.",
+              + " they all restart at their addresses with their data directories.",
           Math.round(wait.toMillis() / 1000.0),
           holders);
     }

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -69,19 +70,11 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Returns those of the given members that may still be running. A member is known to have stopped
-   * only if a different incarnation (another run of a node) is now reachable at the member's
-   * address.
+   * Returns those of the given members at whose address no different incarnation (another run of a
+   * node) is reachable.
    */
   List<NodeIncarnation> notRestarted(List<NodeIncarnation> members) {
-    return members.stream()
-        .filter(member ->
-            rules
-                .directory()
-                .nodeAt(member.parsedAddress())
-                .filter(node -> !node.incarnation().equals(member))
-                .isEmpty())
-        .toList();
+    return members.stream().filter(member -> successorOf(member).isEmpty()).toList();
   }
 
   /**
@@ -89,7 +82,7 @@ record FoundingRules(ClusterRules rules) {
    * There are two kinds of such nodes:
    *
    * <ul>
-   *   <li>The former members that are not known to have restarted.
+   *   <li>The former members that are not known to have stopped (see {@link #hasStopped}).
    *   <li>The nodes whose data directories are recorded in the table, but are absent (unreachable
    *       or not open). Such a node may have joined the former cluster too late to be recorded as a
    *       member. A directory that the table marks as lost (no longer expected to return) does not
@@ -99,17 +92,42 @@ record FoundingRules(ClusterRules rules) {
    * A directory that was restored from a backup may have no address yet. The result then contains
    * the name of its node instead.
    */
-  List<String> possibleLeaseHolders() {
+  List<String> possibleLeaseHolders(boolean trustsAddresses) {
     var present = rules.directory().present();
     var absent =
         table().expectedDataDirIds().stream()
             .filter(id -> !present.containsKey(id))
             .map(id -> table().dataDirWithId(id).orElseThrow())
             .map(dataDir -> dataDir.address().isEmpty() ? dataDir.node() : dataDir.address());
-    return Stream.concat(
-            notRestarted(table().replacedMembers()).stream().map(NodeIncarnation::address), absent)
-        .distinct()
-        .toList();
+    var former =
+        table().replacedMembers().stream()
+            .filter(member -> !hasStopped(member, trustsAddresses))
+            .map(NodeIncarnation::address);
+    return Stream.concat(former, absent).distinct().toList();
+  }
+
+  /**
+   * Returns true if another run of a node has taken the member's address and has opened a recorded
+   * data directory, whose lock the member would hold if it were running. The address alone is no
+   * proof: a new pod can get the host name of a pod that is cut off but still runs.
+   */
+  private boolean hasStopped(NodeIncarnation member, boolean trustsAddresses) {
+    return successorOf(member)
+        .filter(node -> trustsAddresses || hasRecordedDataDir(node))
+        .isPresent();
+  }
+
+  private Optional<NodeReport> successorOf(NodeIncarnation member) {
+    return rules
+        .directory()
+        .nodeAt(member.parsedAddress())
+        .filter(node -> !node.incarnation().equals(member));
+  }
+
+  private boolean hasRecordedDataDir(NodeReport node) {
+    return node.dataDir()
+        .filter(own -> table().expectedDataDirIds().contains(own.id()))
+        .isPresent();
   }
 
   /**
@@ -122,11 +140,7 @@ record FoundingRules(ClusterRules rules) {
    * because an entity could run in both clusters.
    */
   boolean isKnownToFounders() {
-    return table().members().contains(self().incarnation())
-        || self()
-            .dataDir()
-            .filter(own -> table().expectedDataDirIds().contains(own.id()))
-            .isPresent();
+    return table().members().contains(self().incarnation()) || hasRecordedDataDir(self());
   }
 
   /**

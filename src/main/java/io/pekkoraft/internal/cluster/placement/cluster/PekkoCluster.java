@@ -91,6 +91,9 @@ public interface PekkoCluster {
    */
   Optional<Duration> leaseTimeout();
 
+  /** Returns {@link DowningSettings#trustRefusedConnections}. */
+  boolean trustsRefusedConnections();
+
   /**
    * Returns true if the placement layer may form a new Pekko Cluster. That requires the library's
    * own downing provider. If Cluster Bootstrap is used, its settings must also allow new clusters

@@ -24,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -115,6 +117,31 @@ class ClusterFounderTest {
             List.of(NodeIncarnation.of(address(1), 11), NodeIncarnation.of(address(2), 12)));
 
     run(3, leader.seeing(voter, node(3)));
+
+    assertThat(hasFounded()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName("a reused address does not end the wait without a recorded data directory")
+  void reusedAddress(boolean hasEmptyDisk) {
+    table = table.withMembers(List.of(NodeIncarnation.of(address(4), 14)));
+    var successor = hasEmptyDisk ? node(4) : node(4).closed().withoutDataDir();
+
+    run(8, leader.seeing(voter, node(3), successor));
+    assertThat(hasFounded()).isFalse();
+
+    run(3, leader.seeing(voter, node(3), successor));
+    assertThat(hasFounded()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a reused address ends the wait if refused connections are trusted")
+  void trustedAddress() {
+    cluster.trustsRefusedConnections = true;
+    table = table.withMembers(List.of(NodeIncarnation.of(address(4), 14)));
+
+    run(3, leader.seeing(voter, node(3), node(4).closed().withoutDataDir()));
 
     assertThat(hasFounded()).isTrue();
   }

@@ -18,6 +18,7 @@ final class RecordingCluster implements PekkoCluster {
   List<Address> unreachable = List.of();
   Provider provider = Provider.QUORUM;
   boolean mayFound = true;
+  boolean trustsRefusedConnections;
   boolean isStopping;
   boolean bootstrapOnlyJoins;
 
@@ -41,6 +42,11 @@ final class RecordingCluster implements PekkoCluster {
   @Override
   public Provider provider() {
     return provider;
+  }
+
+  @Override
+  public boolean trustsRefusedConnections() {
+    return trustsRefusedConnections;
   }
 
   @Override
