@@ -154,9 +154,13 @@ class GroupDeletionTest {
     addOnes(group, 3);
     await(group.stop());
 
-    await(RaftGroup.of(kit.system(), "g", Set.of(P1)).delete());
-
     var journal = PersistenceTestKit.create(kit.system());
+    var named = RaftGroup.of(kit.system(), "g", Set.of(P1));
+    journal.failNextDelete("raft|g/p2");
+
+    assertThatThrownBy(() -> await(named.delete())).hasMessageContaining("call delete again");
+    await(named.delete());
+
     assertThat(PEERS)
         .allSatisfy(peer -> assertThat(journal.persistedInStorage("raft|g/" + peer)).isEmpty());
   }

@@ -109,7 +109,7 @@ public final class PeerFactory {
       Configuration founders,
       StateMachine<?> machine,
       PeerSettings settings) {
-    DurableStorage.require(system);
+    DurableStorage.require(system, settings.snapshots().directory());
     if (founders.peers().size() == 1) {
       PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
     }
@@ -279,7 +279,7 @@ public final class PeerFactory {
   public static void validateAndOpenJournal(
       ActorSystem<?> system, String group, StateMachine<?> machine, PeerSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
-    DurableStorage.require(system);
+    DurableStorage.require(system, settings.snapshots().directory());
     if (!(machine instanceof MovableStateMachine)) {
       requireNotReserved(group);
     }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.common.files;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -30,10 +32,16 @@ public final class DurableStorage implements Extension {
   private static final ExtensionKey<DurableStorage> ID = new ExtensionKey<>(DurableStorage::new);
   private static final Set<String> NETWORK_TYPES = Set.of("nfs", "nfs4", "cifs", "smb3");
   private static final String DATA_DIR = "pekko-raft.data-dir";
+  private static final String SNAPSHOTS_DIR = "pekko-raft.snapshots.dir";
   private static final String DEFAULT_DATA_DIR = "data/journal";
   private static final String ALLOW = "pekko-raft.placement.allow-ephemeral-storage";
   private static final Path MOUNT_INFO = Path.of("/proc/self/mountinfo");
   private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[?::1]?");
+
+  /** Whether the check applies to this actor system. */
+  private final boolean applies;
+
+  private final Set<String> acceptedSnapshotDirectories = ConcurrentHashMap.newKeySet();
 
   private DurableStorage(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -43,7 +51,8 @@ public final class DurableStorage implements Extension {
     var hasInclude =
         config.getBoolean("pekko-raft.node.enabled")
             || config.hasPath("pekko-raft.persistence.journal.class");
-    if (hasInclude && (isUsed || config.getBoolean(DataDirectory.TEMPORARY))) {
+    applies = hasInclude && (isUsed || config.getBoolean(DataDirectory.TEMPORARY));
+    if (applies) {
       require(config, system.address().getHost(), mountInfo());
     }
     if (Files.notExists(Path.of(directory))) {
@@ -102,6 +111,17 @@ public final class DurableStorage implements Extension {
     ID.apply(system);
   }
 
+  /** Like {@link #require(ActorSystem)}, for a group that may have its own snapshot directory. */
+  public static void require(ActorSystem<?> system, String snapshotDirectory) {
+    var storage = ID.apply(system);
+    if (storage.applies && !storage.acceptedSnapshotDirectories.contains(snapshotDirectory)) {
+      var ofGroup = ConfigValueFactory.fromAnyRef(snapshotDirectory);
+      var config = system.settings().config().withValue(SNAPSHOTS_DIR, ofGroup);
+      require(config, system.address().getHost(), mountInfo());
+      storage.acceptedSnapshotDirectories.add(snapshotDirectory);
+    }
+  }
+
   /**
    * Checks the directories in {@code config}.
    *
@@ -137,7 +157,7 @@ public final class DurableStorage implements Extension {
               + " = "
               + ConfigUtil.quoteString(Path.of(DEFAULT_DATA_DIR).toAbsolutePath().toString()));
     }
-    for (var key : List.of(DATA_DIR, "pekko-raft.snapshots.dir")) {
+    for (var key : List.of(DATA_DIR, SNAPSHOTS_DIR)) {
       if (!isAllowed && !config.getString(key).isEmpty()) {
         requireDurable(key, Path.of(config.getString(key)), mountInfo);
       }

@@ -142,8 +142,7 @@ public final class OtherGroupDetector {
     var message = envelope.message();
     if (!mayBeDuplicate()
         || state.configuration().contains(message.from())
-        || envelope.group().equals(GroupId.NONE)
-        || envelope.group().equals(context.deletedGroup())) {
+        || envelope.group().equals(GroupId.NONE)) {
       return;
     }
     var asked = question.filter(it -> it.group().equals(envelope.group()));
@@ -174,13 +173,15 @@ public final class OtherGroupDetector {
   /**
    * Returns true if the configured founding members have bootstrapped this group, and its members
    * have never changed. That excludes the original, which has grown, and any group that an operator
-   * has restored or recovered.
+   * has restored or recovered. A node that remembers a deletion has not lost its disk, and has
+   * replaced the earlier groups on purpose.
    */
   private boolean mayBeDuplicate() {
     var identity = state.identity();
     return identity.formerGroup().equals(GroupId.NONE)
         && identity.initialConfiguration().contains(state.id())
         && !wasFoundedByOthers()
+        && !context.replacesDeletedGroup()
         && state.membership().version().equals(NewStart.of(state.groupId()).orElse(LogIndex.ZERO));
   }
 

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.core.raft.peer;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
@@ -71,9 +70,9 @@ public final class PeerContext {
     return setup.founders();
   }
 
-  /** See {@link io.pekkoraft.internal.core.raft.protocol.PeerNetwork#deletedGroup}. */
-  public GroupId deletedGroup() {
-    return setup.environment().network().deletedGroup();
+  /** Returns true if this founding member's node has deleted a group of the same name. */
+  public boolean replacesDeletedGroup() {
+    return setup.environment().network().highestNumberOfDeletedGroup().isPresent();
   }
 
   /**

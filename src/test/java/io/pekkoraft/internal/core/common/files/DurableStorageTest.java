@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.common.files;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -132,6 +133,34 @@ class DurableStorageTest {
           .hasMessageContaining(lineThatKeepsTheData());
     } finally {
       system.terminate();
+    }
+  }
+
+  @Test
+  @DisplayName("the check covers a snapshot directory that only the settings of one group name")
+  void snapshotsOfOneGroup(@TempDir Path data) throws IOException {
+    var memory = Path.of("/dev/shm");
+    assumeThat(memory).isDirectory();
+    assumeThat(Files.getFileStore(memory).type()).isEqualTo("tmpfs");
+    assumeThat(Files.getFileStore(data).type()).isIn("ext4", "xfs", "btrfs");
+    var snapshots = Files.createTempDirectory(memory, "snapshots");
+    var system =
+        start(
+            "pekko-raft-node",
+            "pekko-raft { data-dir = \"%s\", placement.allow-ephemeral-storage = off }"
+                .formatted(data));
+    try {
+      var self = PeerId.of("n1");
+      var nodes = Map.of(self, system.address());
+      var own = ConfigFactory.parseMap(Map.of("snapshots.dir", snapshots.toString()));
+      var settings = RaftSettings.create(system, own);
+
+      assertThatThrownBy(() -> RaftGroup.spawn(system, "g", self, nodes, SumMachine::new, settings))
+          .hasMessageContainingAll("snapshots.dir = " + snapshots, "in memory");
+    } finally {
+      system.terminate();
+      system.getWhenTerminated().toCompletableFuture().join();
+      DataDirectory.deleteTree(snapshots);
     }
   }
 

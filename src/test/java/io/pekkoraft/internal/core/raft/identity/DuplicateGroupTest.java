@@ -135,4 +135,17 @@ class DuplicateGroupTest {
     meetsGroupThatKnowsIt(peer, HEARTBEAT);
     assertStopped(peer);
   }
+
+  @Test
+  @DisplayName(
+      "a group that replaces a deleted one is not stopped by a member of any earlier group")
+  void replacementContinues() {
+    var peer = afterElectionTimeout(soleFounder(FOUNDER));
+    peer.markAsReplacingDeletedGroup();
+
+    meetsGroupThatKnowsIt(peer, PRE_VOTE);
+    meetsGroupThatKnowsIt(peer, HEARTBEAT);
+
+    assertThat(peer.role()).isEqualTo(Role.LEADER);
+  }
 }

@@ -66,6 +66,8 @@ public final class PeerUnderTest {
   /** The peers that a replica move is adding to the group or removing from it. */
   private final Set<PeerId> moving = new TreeSet<>();
 
+  private Optional<Long> highestNumberOfDeletedGroup = Optional.empty();
+
   private final List<Sent> sent = new ArrayList<>();
   private final List<Sent> coalesced = new ArrayList<>();
   private final List<PeerEvent> written = new ArrayList<>();
@@ -118,6 +120,11 @@ public final class PeerUnderTest {
     @Override
     public boolean isMoving(PeerId peer) {
       return moving.contains(peer);
+    }
+
+    @Override
+    public Optional<Long> highestNumberOfDeletedGroup() {
+      return highestNumberOfDeletedGroup;
     }
   }
 
@@ -305,6 +312,11 @@ public final class PeerUnderTest {
 
   public void markAsMoving(PeerId other) {
     moving.add(other);
+  }
+
+  /** The peer's node has deleted a group of the same name, and does not know that group's id. */
+  public void markAsReplacingDeletedGroup() {
+    highestNumberOfDeletedGroup = Optional.of(1L);
   }
 
   public void diskStalls() {
