@@ -105,6 +105,8 @@ class QuorumDowningTest {
             role,
             """
             pekko-raft.downing.trust-refused-connections = off # the default
+            # The lease must outlast the switch to a relay, which waits for node.unreachable-after.
+            pekko-raft.downing.lease = 7s
             pekko.remote.artery.advanced.test-mode = on
             pekko.cluster.sharding.rebalance-interval = 500ms
             pekko.coordinated-shutdown.phases.before-service-unbind.timeout = 3m

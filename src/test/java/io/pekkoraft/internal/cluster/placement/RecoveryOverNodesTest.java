@@ -97,6 +97,8 @@ class RecoveryOverNodesTest {
           + " dead node is replaced at once")
   void twoDisksLost() throws Exception {
     try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 8")) {
+      // On a busy machine, late heartbeats between five nodes would look like a cut link.
+      nodes.configure("pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s");
       nodes.startThree();
       nodes.initAll();
       nodes.start("n4");
