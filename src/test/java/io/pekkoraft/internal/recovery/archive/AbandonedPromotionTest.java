@@ -157,6 +157,8 @@ class AbandonedPromotionTest extends StandbyFixture {
         .declare(new FinalSegment(stop.number(), last.segment(), last.object(), Optional.empty()));
     tryToPromote(/* isForced= */ false);
 
+    // The setting opens only a node that cannot read the decision.
+    former.restart(Optional.empty(), /* isEnabled= */ false);
     former.restart(Optional.of(store), /* isEnabled= */ false);
 
     assertThat(former.isOpenAfterCheck()).isTrue();
