@@ -47,6 +47,9 @@ class StoredValuesTest {
   @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT =
       ActorTestKit.create(
+          // Without a name, Pekko would initialize this class in a second class loader for a
+          // mutant.
+          "stored-values",
           ConfigFactory.parseString(
               """
               pekko.actor.serialization-bindings."TEST$OwnBinding" = jackson-cbor
