@@ -159,9 +159,10 @@ class AbandonedPromotionTest extends StandbyFixture {
 
     // The setting opens only a node that cannot read the decision.
     former.restart(Optional.empty(), /* isEnabled= */ false);
+    assertThat(former.isOpen()).isTrue();
     former.restart(Optional.of(store), /* isEnabled= */ false);
 
-    assertThat(former.isOpenAfterCheck()).isTrue();
+    assertThat(former.isOpenAfterCheck()).as("once it has found the promotion").isFalse();
     assertAbandoned();
   }
 
