@@ -36,6 +36,11 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotTransfer;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -180,7 +185,18 @@ final class OracleTrials {
         "the handler is not deterministic",
         trial(oracles -> {
           var commandHistory = CommandHistory.none().append(LogIndex.of(1), new Mark("x"));
-          var format = SnapshotFormat.<Object>serialized(null);
+          var format =
+              new SnapshotFormat<Long>() {
+                @Override
+                public void write(Long state, OutputStream out) throws IOException {
+                  new DataOutputStream(out).writeLong(state);
+                }
+
+                @Override
+                public Long read(InputStream in) throws IOException {
+                  return new DataInputStream(in).readLong();
+                }
+              };
           var stateOfP1 = 978L;
           var differentStateOfP2 = 315L;
           oracles
