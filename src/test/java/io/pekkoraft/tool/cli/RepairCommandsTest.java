@@ -16,6 +16,7 @@ import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.CleanupScope.Data;
@@ -64,6 +65,8 @@ import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.serialization.Serializers;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
@@ -160,7 +163,12 @@ class RepairCommandsTest {
   }
 
   private Payload payload(Object value) {
-    return PluginStore.get(system).encode(value).join();
+    // Not through the journal's check, which release 0.4.0 did not have.
+    var serializer = SerializationExtension.get(system).findSerializerFor(value);
+    return new Payload(
+        serializer.identifier(),
+        Serializers.manifestFor(serializer, value),
+        Bytes.wrap(serializer.toBinary(value)));
   }
 
   /** Appends events from 1970, with the id as their tag. */

@@ -545,7 +545,11 @@ public final class ReadBackComparison {
   }
 
   private static Optional<String> otherType(@Nullable Object written, @Nullable Object read) {
-    return Optional.of(" changes from " + typeOf(written) + " to " + typeOf(read));
+    // Java's Map.of is read into a field of type Object as Scala's class of the same simple name.
+    return written != null && read != null && typeOf(written).equals(typeOf(read))
+        ? Optional.of(
+            " changes from " + written.getClass().getName() + " to " + read.getClass().getName())
+        : Optional.of(" changes from " + typeOf(written) + " to " + typeOf(read));
   }
 
   private static String typeOf(@Nullable Object value) {
