@@ -144,6 +144,7 @@ class LeaderActorTest {
     } finally {
       machine.mayEnd.complete(null);
     }
+    await(group.stop()); // A restarted peer would start its job during the next test.
   }
 
   /** A message at which a running peer throws an exception. */

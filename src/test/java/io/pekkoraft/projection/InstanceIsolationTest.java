@@ -249,7 +249,9 @@ class InstanceIsolationTest extends ProjectionFixture {
                         : completedFuture(Done.done()))));
 
     var problem = awaitValue(this::problems, found -> !found.isEmpty()).get(0);
-    assertThat(problem.description()).contains(name, "instance 1").doesNotContain("ann@home");
+    assertThat(problem.description())
+        .contains(name, "one instance")
+        .doesNotContain("ann@home", "instance 1");
     awaitUntil(() -> await(Health.get(system).ready()).isHealthy());
     assertThat(await(Health.get(system).alive()).problems()).isEmpty();
 
