@@ -265,7 +265,12 @@ final class AnnotatedValues {
           form.contains("EXISTING")
               ? "public String getType() { return \"%s\"; }".formatted(subtype)
               : pick("", "public boolean is%s() { return true; }".formatted(subtype));
-      declareBean(subtype, name, hasSameFields ? "" : subtype, content, getter);
+      declareBean(
+          /* name= */ subtype,
+          /* supertype= */ name,
+          hasSameFields ? "" : subtype,
+          content,
+          getter);
     }
     var value = "new %s(%s)".formatted(subtypes.get(pick(0, 1, 1)), content.value());
     return new Property(isOnProperty ? annotations : "", name, value);
