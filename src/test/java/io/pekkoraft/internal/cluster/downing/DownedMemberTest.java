@@ -137,6 +137,12 @@ class DownedMemberTest {
       Cluster.get(system).down(system.address());
 
       assertThat(await(missed)).endsWith("/blocked");
+      // The actor that waits for the shard's entities to stop is not an entity.
+      var stopper = system.classicSystem().actorSelection("/system/sharding/Task/*/HandOffStopper");
+      awaitUntil(
+          () -> await(stopper.resolveOne(Duration.ofMillis(100)).handle((ref, _) -> ref != null)));
+      assertThat(ExclusiveActors.anyRunning(system.classicSystem()).orElseThrow().name())
+          .isEqualTo("blocked");
     } finally {
       released.complete(true);
     }

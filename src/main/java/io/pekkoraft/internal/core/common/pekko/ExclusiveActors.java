@@ -18,9 +18,9 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 @NullMarked
 public final class ExclusiveActors {
-  private static final String SHARD = "org.apache.pekko.cluster.sharding.Shard";
-  private static final String SHARDING =
-      "org.apache.pekko.cluster.sharding.ClusterShardingGuardian";
+  private static final String SHARDING_PACKAGE = "org.apache.pekko.cluster.sharding.";
+  private static final String SHARD = SHARDING_PACKAGE + "Shard";
+  private static final String SHARDING = SHARDING_PACKAGE + "ClusterShardingGuardian";
   private static final String SINGLETON_MANAGER =
       "org.apache.pekko.cluster.singleton.ClusterSingletonManager";
 
@@ -38,7 +38,8 @@ public final class ExclusiveActors {
   private static Stream<ActorRefWithCell> below(ActorRefWithCell parent) {
     var children = running(CollectionConverters.asJavaCollection(parent.children()).stream());
     return switch (classOf(parent)) {
-      case SHARD -> children;
+      // A shard's other children, which stop or remember its entities, are Pekko's own classes.
+      case SHARD -> children.filter(child -> !classOf(child).startsWith(SHARDING_PACKAGE));
       // The manager's other child is an instance of one of its nested classes.
       case SINGLETON_MANAGER ->
           children.filter(child -> !classOf(child).startsWith(SINGLETON_MANAGER));
