@@ -358,6 +358,12 @@ public record Problem(
     INDEX_FAILED(Severity.WARNING),
 
     /**
+     * A requested erasure waits until an operator has repaired a view that may still have rows of
+     * the deleted data, for example because its projection has skipped an event.
+     */
+    ERASURE_WAITING(Severity.WARNING),
+
+    /**
      * The problem was reported by a newer version, for example during a rolling upgrade, and has a
      * kind that does not exist in this version.
      */
