@@ -35,6 +35,16 @@ public final class ExclusiveActors {
         .findFirst();
   }
 
+  /** Returns true if the actor is a singleton, an entity, or a descendant of one, on this node. */
+  public static boolean includes(ActorRef actor) {
+    return running(Stream.of(actor))
+        .flatMap(it -> running(Stream.of(it.getParent())))
+        .anyMatch(parent ->
+            classOf(parent).equals(SHARD)
+                || classOf(parent).equals(SINGLETON_MANAGER)
+                || includes(parent));
+  }
+
   private static Stream<ActorRefWithCell> below(ActorRefWithCell parent) {
     var children = running(CollectionConverters.asJavaCollection(parent.children()).stream());
     return switch (classOf(parent)) {
