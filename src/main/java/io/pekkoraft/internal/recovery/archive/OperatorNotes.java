@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import java.util.UUID;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.Optional;
@@ -32,7 +33,8 @@ public final class OperatorNotes {
   /**
    * A note, which normally records that an operator's command has run.
    *
-   * @param number the number of the note among the notes of its kind, starting at 1
+   * @param number the number of the note among the notes of its kind, starting at 1, or a random
+   *     number in a copy that {@link #confirmNewest} has made
    * @param segment the number of the newest intact segment at the time when the note was written
    * @param isExact false if {@code segment} may be too low, because a later segment was corrupt or
    *     the note itself is corrupt
@@ -105,9 +107,30 @@ public final class OperatorNotes {
     var note = new Note(count(), segment, end.damage().isEmpty());
     do {
       note = new Note(note.number() + 1, segment, note.isExact());
-    } while (!archive
-        .store()
-        .create(folder + note.number(), ChecksummedFile.withChecksum(RecordJson.write(note))));
+    } while (!create(note.number(), note));
+  }
+
+  private boolean create(long number, Note note) {
+    var content = ChecksummedFile.withChecksum(RecordJson.write(note));
+    return archive.store().create(folder + number, content);
+  }
+
+  /**
+   * Returns the {@link #newest} note, and proves that no later note exists by creating a copy under
+   * the next number. A read alone may miss a note that another machine has just written.
+   */
+  public Optional<Note> confirmNewest() {
+    var last = count();
+    if (last == 0) {
+      return Optional.empty();
+    }
+    var note = read(last);
+    // The random number keeps an existing note from being taken for this copy.
+    var unique = UUID.randomUUID().getLeastSignificantBits();
+    while (!create(last + 1, new Note(unique, note.segment(), note.isExact()))) {
+      note = read(++last);
+    }
+    return Optional.of(note);
   }
 
   long count() {

@@ -449,7 +449,8 @@ public final class RestorePlanner {
                         + time
                         + ": restore it with --time.")
                 .orElse(" No earlier instant can be restored.")
-            + " Nothing was changed.");
+            + " Nothing was changed.",
+        error);
   }
 
   /**
