@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -44,6 +45,7 @@ public final class LocalSnapshots {
    * @param isLocal true if all voters of the group run in this actor system
    */
   public record Taken(
+      PeerId peer,
       SnapshotMeta meta,
       SnapshotStorage.OpenSnapshot content,
       SortedSet<PeerId> voters,
@@ -63,6 +65,15 @@ public final class LocalSnapshots {
         .flatMap(Set::stream)
         .map(PeerKey::group)
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Returns the id of a group, or {@link GroupId#NONE} if no local peer reports it. */
+  public CompletableFuture<GroupId> idOf(String group) {
+    var peers = new GroupPeers(system, group, PeerId.setOf());
+    return peers
+        .statuses(
+            peers.all().stream().filter(peers::isLocal).toList(), ConfirmedLeader.STATUS_TIMEOUT)
+        .thenApply(all -> all.stream().map(RaftStatus::groupId).findFirst().orElse(GroupId.NONE));
   }
 
   /**
@@ -107,7 +118,8 @@ public final class LocalSnapshots {
                         + barrier
                         + "."));
     var voters = peer.configuration().configuration().voters();
-    return new Taken(meta, snapshots.read(meta.id()), voters, localPeers.containsAll(voters));
+    return new Taken(
+        peer.id(), meta, snapshots.read(meta.id()), voters, localPeers.containsAll(voters));
   }
 
   private static SnapshotException behind(String group, LogIndex barrier) {

@@ -113,9 +113,9 @@ interface ArchivedCluster {
   void trimBacklog(List<BatchPosition> archived);
 
   /**
-   * Returns true if this node runs plain groups, which are Raft groups whose peers the application
-   * spawns itself. The archive contains the data of these groups only in its base backups (full
-   * backups), so these groups need a base backup every day.
+   * Returns true if any node is known to run plain groups, which are Raft groups whose peers the
+   * application spawns itself. The archive contains the data of these groups only in its base
+   * backups (full backups), so these groups need a base backup every day.
    */
   boolean hasPlainGroups();
 

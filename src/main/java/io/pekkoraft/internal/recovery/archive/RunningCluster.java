@@ -478,7 +478,7 @@ final class RunningCluster implements ArchivedCluster {
 
   @Override
   public boolean hasPlainGroups() {
-    return BackupSource.hasPlainGroups(system);
+    return BackupNode.get(system).hasPlainGroups();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
@@ -12,6 +13,7 @@ import io.pekkoraft.internal.core.transport.node.TypedService;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -44,7 +46,10 @@ public final class BackupNode implements Extension {
   private final LastBackup last;
 
   private final AtomicLong nextExchangeNanos;
+  private final AtomicLong nextSurveyNanos;
+  private volatile boolean othersHavePlainGroups;
   private Optional<TypedService<Known, Known>> service = Optional.empty();
+  private volatile Optional<RemotePlainGroups> remoteGroups = Optional.empty();
   private volatile Optional<BackupScope> scope = Optional.empty();
 
   /**
@@ -56,6 +61,7 @@ public final class BackupNode implements Extension {
   private BackupNode(ActorSystem<?> system) {
     this.system = system;
     this.nextExchangeNanos = new AtomicLong(SystemClock.of(system).nanoTime());
+    this.nextSurveyNanos = new AtomicLong(nextExchangeNanos.get());
     this.last = new LastBackup(Path.of(DataDirectory.of(system)), ClusterClock.get(system));
     service();
   }
@@ -91,8 +97,51 @@ public final class BackupNode implements Extension {
           Optional.of(
               new TypedService<>(
                   node, "raft-last-backup/1", Known.class, Known.class, this::answer));
+      remoteGroups = Optional.of(new RemotePlainGroups(system, node.get()));
     }
     return service;
+  }
+
+  /** Returns empty if this node has no transport, and so can reach no other node. */
+  Optional<RemotePlainGroups> remoteGroups() {
+    service();
+    return remoteGroups;
+  }
+
+  /** Asks all known nodes for their plain groups. The result does not fail. */
+  CompletableFuture<RemotePlainGroups.Survey> surveyPlainGroups() {
+    var members =
+        scope.stream()
+            .flatMap(placed -> placed.placement().roster().values().stream())
+            .map(NodeRoster.Entry::address)
+            .filter(address ->
+                RaftNode.find(system).filter(it -> !it.address().equals(address)).isPresent());
+    var others = Stream.concat(members, otherNodes()).distinct().toList();
+    return remoteGroups()
+        .map(it -> it.survey(others))
+        .orElse(CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE));
+  }
+
+  /** Returns the plain groups of the last backup that this node knows of. */
+  List<String> lastPlainGroups() {
+    return last.get().map(BackupInfo::plainGroups).orElse(List.of());
+  }
+
+  /**
+   * Returns true if some node is known to run a plain group that backups include. This method does
+   * not block. It asks the other nodes in the background, for the benefit of later calls.
+   */
+  public boolean hasPlainGroups() {
+    if (isDue(nextSurveyNanos)) {
+      surveyPlainGroups().thenAccept(it -> othersHavePlainGroups = !it.hosts().isEmpty());
+    }
+    return othersHavePlainGroups || !BackupSource.plainGroups(system).isEmpty();
+  }
+
+  private boolean isDue(AtomicLong nextNanos) {
+    var now = SystemClock.of(system).nanoTime();
+    var due = nextNanos.get();
+    return now - due >= 0 && nextNanos.compareAndSet(due, now + EXCHANGE_INTERVAL.toNanos());
   }
 
   /**
@@ -126,9 +175,7 @@ public final class BackupNode implements Extension {
   }
 
   public Optional<BackupInfo> last() {
-    var now = SystemClock.of(system).nanoTime();
-    var due = nextExchangeNanos.get();
-    if (now - due >= 0 && nextExchangeNanos.compareAndSet(due, now + EXCHANGE_INTERVAL.toNanos())) {
+    if (isDue(nextExchangeNanos)) {
       exchange();
     }
     return last.get();

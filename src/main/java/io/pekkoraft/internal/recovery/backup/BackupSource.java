@@ -8,6 +8,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -43,8 +45,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * BackupStream} or to the archive (the continuous backup). The content consists of:
  *
  * <ul>
- *   <li>a snapshot of each plain group (a group whose peers the application spawns itself) on this
- *       node;
+ *   <li>a snapshot of each plain group (a group whose peers the application spawns itself);
  *   <li>a snapshot of each machine group (a group that runs a state machine of the application on
  *       nodes that the library chooses, see {@code ClusterRaft});
  *   <li>the {@link EventGroupFiles}, which contain a database checkpoint (a point-in-time copy of
@@ -64,13 +65,14 @@ public final class BackupSource implements BackupContent {
   public static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
 
   private static final int CHUNK_BYTES = 256 << 10;
-  private static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
+  static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
 
   private final ActorSystem<?> system;
   private final BackupNode node;
   private final BooleanSupplier isCancelled;
   private final Instant began;
   private final List<LocalSnapshots.Taken> snapshots = new ArrayList<>();
+  private final List<RemotePlainGroups.Fetched> fetched = new ArrayList<>();
   private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
 
   /** The newest format version among the plain groups, which are finalized one by one. */
@@ -112,6 +114,8 @@ public final class BackupSource implements BackupContent {
     var source = new BackupSource(system, node, isCancelled);
     return CompletableFuture.runAsync(
             () -> source.takeSnapshots(scope.isPresent()), RaftDispatchers.clients(system))
+        .thenCompose(done -> node.surveyPlainGroups())
+        .thenCompose(source::fetchPlainGroups)
         .thenCompose(done ->
             scope
                 .map(placed -> source.takePlacedGroups(placed, isForArchive))
@@ -138,11 +142,16 @@ public final class BackupSource implements BackupContent {
   }
 
   /**
-   * Returns true if this node has a peer of any plain group, which is a group that belongs neither
-   * to the event store nor to {@code ClusterRaft}.
+   * Returns the plain groups that have a peer on this node and are not excluded from backups. A
+   * plain group belongs neither to the event store nor to {@code ClusterRaft}.
    */
-  public static boolean hasPlainGroups(ActorSystem<?> system) {
-    return new LocalSnapshots(system).groups().stream().anyMatch(name -> isPlain(system, name));
+  static List<String> plainGroups(ActorSystem<?> system) {
+    return new LocalSnapshots(system).groups().stream().filter(it -> isWanted(system, it)).toList();
+  }
+
+  private static boolean isWanted(ActorSystem<?> system, String group) {
+    var excluded = system.settings().config().getStringList(RemotePlainGroups.EXCLUDED);
+    return isPlain(system, group) && !excluded.contains(group);
   }
 
   private static boolean isPlain(ActorSystem<?> system, String group) {
@@ -156,15 +165,53 @@ public final class BackupSource implements BackupContent {
   private void takeSnapshots(boolean hasPlacement) {
     var local = new LocalSnapshots(system);
     var names = local.groups();
-    if (hasPlacement) {
-      names.removeIf(name -> !isPlain(system, name));
-    } else if (names.contains(PlacementTable.GROUP) || hasEventStore()) {
+    if (!hasPlacement && (names.contains(PlacementTable.GROUP) || hasEventStore())) {
       throw new IllegalStateException(
           "This node has an event store or machine groups, but has not started them yet.");
-    } else if (names.isEmpty()) {
+    } else if (!hasPlacement && names.isEmpty()) {
       throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
-    names.forEach(name -> takeSnapshot(local, name));
+    plainGroups(system).forEach(name -> takeSnapshot(local, name));
+  }
+
+  /** Adds the plain groups that have no peer on this node, one group at a time. */
+  private CompletableFuture<Void> fetchPlainGroups(RemotePlainGroups.Survey survey) {
+    var own = plainGroups.stream().map(BackupManifest.PlainGroup::name).toList();
+    for (var name : survey.ambiguous()) {
+      if (isWanted(system, name)) {
+        throw RemotePlainGroups.missing(
+            name, "Different nodes run different groups of this name. Give each its own name.");
+      }
+    }
+    for (var name : node.lastPlainGroups()) {
+      var isFound = own.contains(name) || survey.hosts().containsKey(name);
+      if (!isFound && !survey.silent().isEmpty() && isWanted(system, name)) {
+        throw RemotePlainGroups.missing(
+            name,
+            "The last backup had the group, and it may run on a node that does not answer: "
+                + String.join(", ", survey.silent().stream().map(Address::hostPort).toList())
+                + ".");
+      }
+    }
+    var previous = CompletableFuture.<Void>completedFuture(null);
+    for (var name : survey.hosts().keySet()) {
+      if (!own.contains(name) && isWanted(system, name)) {
+        previous =
+            previous
+                .thenCompose(done -> fetch(name, survey.hosts().get(name)))
+                .thenAccept(fetched::add);
+      }
+    }
+    return previous;
+  }
+
+  private CompletableFuture<RemotePlainGroups.Fetched> fetch(String group, List<Address> hosts) {
+    var remote = node.remoteGroups().orElseThrow();
+    return ConsistentCut.patiently(
+            () -> remote.fetch(group, hosts, isCancelled), SystemClock.of(system), isCancelled)
+        .exceptionally(failure -> {
+          throw RemotePlainGroups.missing(group, ExceptionCauses.reasonOf(failure));
+        });
   }
 
   private boolean hasEventStore() {
@@ -172,7 +219,7 @@ public final class BackupSource implements BackupContent {
   }
 
   private void takeSnapshot(LocalSnapshots local, String group) {
-    CompletionStages.await(requireEqualStates(group));
+    CompletionStages.await(requireEqualStates(system, group));
     var barrier = patiently(() -> ConfirmedLeader.of(system, group)).lastIndex();
     var snapshot = patiently(() -> local.take(group, barrier));
     snapshots.add(snapshot);
@@ -192,7 +239,7 @@ public final class BackupSource implements BackupContent {
             snapshot.isLocal()));
   }
 
-  private CompletionStage<Done> requireEqualStates(String group) {
+  static CompletionStage<Done> requireEqualStates(ActorSystem<?> system, String group) {
     return new StateDifferences(new GroupPeers(system, group, PeerId.setOf())).requireNone();
   }
 
@@ -204,7 +251,7 @@ public final class BackupSource implements BackupContent {
             CompletionStages.all(
                     isForArchive
                         ? List.<CompletionStage<Done>>of()
-                        : names.stream().map(this::requireEqualStates).toList())
+                        : names.stream().map(it -> requireEqualStates(system, it)).toList())
                 .thenCompose(equal -> copyMachines(data, names, isForArchive)))
         .thenCompose(done ->
             data.eventGroups()
@@ -240,6 +287,10 @@ public final class BackupSource implements BackupContent {
 
   private BackupSource describe(Optional<BackupScope> scope) {
     var placement = scope.map(BackupScope::placement);
+    for (var remote : fetched) {
+      plainGroups.add(remote.group());
+      plainFormat = Math.max(plainFormat, remote.file().formatVersion());
+    }
     files.add(
         new BackupManifest(
             machines.formatVersion(
@@ -259,6 +310,7 @@ public final class BackupSource implements BackupContent {
       var content = snapshots.get(index).content();
       files.addLocal(plainGroups.get(index).file(), offset -> content.read(offset, CHUNK_BYTES));
     }
+    fetched.forEach(it -> files.addLocal(it.group().file(), it.file()::read));
     machines.addTo(files);
     return this;
   }
@@ -306,6 +358,7 @@ public final class BackupSource implements BackupContent {
   public void close() {
     eventFiles.ifPresent(EventGroupFiles::close);
     machines.close();
+    fetched.forEach(it -> it.file().close());
     snapshots.forEach(snapshot -> snapshot.content().close());
   }
 }

@@ -1,11 +1,6 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
-import java.io.BufferedInputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -48,16 +43,9 @@ public final class MachineCopies implements AutoCloseable {
    * ofCluster}, because the node of a snapshot may learn of a finalized upgrade before this node.
    */
   int formatVersion(int ofCluster) {
-    var version = ofCluster;
-    for (var copy : copies) {
-      try {
-        var content = new BufferedInputStream(Channels.newInputStream(copy.file().position(0)));
-        version = Math.max(version, SnapshotContent.formatVersionOf(content));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-    return version;
+    return copies.stream()
+        .mapToInt(MachineSnapshots.Copy::formatVersion)
+        .reduce(ofCluster, Math::max);
   }
 
   List<String> missing() {

@@ -13,29 +13,27 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
-import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.transport.node.TypedService;
+import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -53,18 +51,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>This class is thread-safe, and its methods do not block.
  */
 public final class MachineSnapshots {
-  private static final int CHUNK_BYTES = 256 << 10;
-  private static final Duration TAKE_TIMEOUT = Duration.ofMinutes(10);
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
+  static final int CHUNK_BYTES = 256 << 10;
+  static final Duration TAKE_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration BACKOFF = Duration.ofMillis(100);
 
   private final ActorSystem<?> system;
   private final Placement placement;
-  private final Path temporaryFiles;
   private final Executor mayBlock;
   private final LocalSnapshots local;
   private final TypedService<Take, SnapshotMeta> takes;
-  private final TypedService<Read, Chunk> reads;
+  private final SnapshotDownloads downloads;
 
   /** Requests a snapshot of {@code group} that includes the log entry at index {@code barrier}. */
   record Take(String group, LogIndex barrier) {}
@@ -77,11 +73,20 @@ public final class MachineSnapshots {
    * A local copy of a snapshot's content in a temporary file. Closing the copy deletes the file.
    */
   record Copy(BackupManifest.MachineGroup group, FileChannel file) implements AutoCloseable {
-    private void append(Bytes chunk) {
+    void append(Bytes chunk) {
       try {
         for (var rest = chunk.buffer(); rest.hasRemaining(); ) {
           file.write(rest);
         }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    int formatVersion() {
+      try {
+        return SnapshotContent.formatVersionOf(
+            new BufferedInputStream(Channels.newInputStream(file.position(0))));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -121,7 +126,6 @@ public final class MachineSnapshots {
     this.system = system;
     this.placement = placement;
     this.local = new LocalSnapshots(system);
-    this.temporaryFiles = Path.of(temporaryFiles);
     this.mayBlock = RaftDispatchers.clients(system);
     this.takes =
         new TypedService<>(
@@ -130,13 +134,9 @@ public final class MachineSnapshots {
             Take.class,
             SnapshotMeta.class,
             this::answer);
-    this.reads =
-        new TypedService<>(
-            placement.node(),
-            "raft-machine-chunk/1",
-            Read.class,
-            Chunk.class,
-            read -> CompletableFuture.supplyAsync(() -> answer(read), mayBlock));
+    this.downloads =
+        new SnapshotDownloads(
+            system, placement.node(), "raft-machine-chunk/1", () -> Path.of(temporaryFiles));
   }
 
   private CompletableFuture<SnapshotMeta> answer(Take take) {
@@ -146,11 +146,6 @@ public final class MachineSnapshots {
           taken.content().close();
           return taken.meta();
         });
-  }
-
-  private Chunk answer(Read read) {
-    return new Chunk(
-        local.read(read.group(), read.peer(), read.snapshot().id(), read.offset(), CHUNK_BYTES));
   }
 
   /**
@@ -283,57 +278,9 @@ public final class MachineSnapshots {
           return patiently(
                   () -> takes.call(node, take, TAKE_TIMEOUT), Duration.ofSeconds(1), isCancelled)
               .thenComposeAsync(
-                  meta -> download(node, new Read(group, leader.id(), meta, 0), isCancelled),
+                  meta ->
+                      downloads.download(node, new Read(group, leader.id(), meta, 0), isCancelled),
                   mayBlock);
         });
-  }
-
-  private CompletableFuture<Copy> download(
-      Optional<Address> node, Read first, BooleanSupplier isCancelled) {
-    var position = first.snapshot().position();
-    var group =
-        new BackupManifest.MachineGroup(
-            first.group(),
-            position.term().value(),
-            position.index().value(),
-            first.snapshot().length());
-    var copy = new Copy(group, temporaryFile());
-    var previous = CompletableFuture.<Void>completedFuture(null);
-    for (var offset = 0L; offset < group.bytes(); offset += CHUNK_BYTES) {
-      var read = new Read(first.group(), first.peer(), first.snapshot(), offset);
-      previous =
-          previous
-              .thenCompose(done -> {
-                if (isCancelled.getAsBoolean()) {
-                  throw new CancellationException("The backup was cancelled.");
-                }
-                return reads.call(node, read, READ_TIMEOUT);
-              })
-              .thenAcceptAsync(chunk -> copy.append(chunk.content()), mayBlock);
-    }
-    return previous.handle((done, failure) -> {
-      if (failure != null) {
-        copy.close();
-        throw new SnapshotException(ExceptionCauses.reasonOf(failure), failure);
-      }
-      return copy;
-    });
-  }
-
-  /**
-   * Creates a temporary file that only its owner can read. On Unix, the file is unlinked as soon as
-   * it is opened, so a crash does not leave the copy behind.
-   */
-  private FileChannel temporaryFile() {
-    try {
-      return FileChannel.open(
-          Files.createTempFile(temporaryFiles, "machine-", ".tmp"),
-          StandardOpenOption.READ,
-          StandardOpenOption.WRITE,
-          StandardOpenOption.DELETE_ON_CLOSE);
-    } catch (IOException e) {
-      throw new UncheckedIOException(
-          "No temporary file can be written in [" + temporaryFiles + "]: " + e, e);
-    }
   }
 }

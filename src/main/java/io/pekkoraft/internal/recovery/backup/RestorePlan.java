@@ -93,7 +93,8 @@ public final class RestorePlan {
     var isGiven = !target.peers().isEmpty();
     var peers = isGiven ? target.peers() : group.voters().stream().map(PeerId::of).toList();
     require(
-        peers.size() == nodes || nodes == 1 && (isGiven || group.local()),
+        (isGiven ? peers.size() == nodes : peers.size() <= nodes)
+            || nodes == 1 && (isGiven || group.local()),
         "Group "
             + group.name()
             + " would have the peers "
