@@ -123,7 +123,9 @@ final class Run implements AutoCloseable {
     var source = saved.get(medium);
     nodes.close();
     nodes = new Nodes(newDirectory("cluster"), groups, nodes.release());
-    source.point().restore().accept(RestoreTarget.of(nodes.dataDirs()).withGroups(groups));
+    // The erasures of the plan name no entity, so a restore undoes them.
+    var target = RestoreTarget.of(nodes.dataDirs()).withGroups(groups).evenIfErased();
+    source.point().restore().accept(target);
     nodes.startAll();
     var isOwnPast = source.model() == model;
     model = source.model().restored(source.point().time(), checks().recoverEntities());

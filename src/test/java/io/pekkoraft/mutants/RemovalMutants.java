@@ -19,6 +19,8 @@ final class RemovalMutants {
       "own: after an erasure, no table has a row that the handler would have deleted";
   private static final String GAPS = "internal/projection/view/GapDetector.java";
   private static final String REJECTIONS = "internal/projection/rules/RejectionRules.java";
+  private static final String STAYS_ERASED =
+      "own: a restore omits exactly the data from before a recorded erasure";
   private static final String ROWS = "internal/ops/erasure/RemainingRows.java";
 
   private RemovalMutants() {}
@@ -195,6 +197,19 @@ final class RemovalMutants {
             edit(
                 "internal/ops/erasure/ProjectionWait.java",
                 ": ofOldRows(client)",
-                ": completedStage(found)")));
+                ": completedStage(found)")),
+        mutant(
+            "a restore does not repeat an erasure",
+            STAYS_ERASED,
+            Scenario.ERASURES,
+            edit(
+                "internal/recovery/standby/StandbyData.java",
+                "erasures.applyTo(store, decision)",
+                "{}")),
+        mutant(
+            "a repeated erasure also deletes the later writes under the id",
+            STAYS_ERASED,
+            Scenario.ERASURES,
+            edit("internal/store/schema/ErasedEntity.java", "entity.repairedAt()", "end")));
   }
 }

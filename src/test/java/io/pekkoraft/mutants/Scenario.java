@@ -1,6 +1,7 @@
 package io.pekkoraft.mutants;
 
 import io.pekkoraft.internal.recovery.archive.ArchiveSimulation;
+import io.pekkoraft.internal.recovery.archive.ErasureSimulation;
 import io.pekkoraft.internal.store.replica.StoreScenarios;
 import io.pekkoraft.internal.store.writer.FencingScenarios;
 import io.pekkoraft.lock.LockChaos;
@@ -253,6 +254,7 @@ enum Scenario implements LongFunction<String> {
   RESTORED_FILES(1, new UnitTests("recovery.backup.StagedGroupsTest")),
   BACKUP_CUT(1, new UnitTests("recovery.backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
+  ERASURES(4, ErasureSimulation::run),
   ARCHIVE_LOCATION(1, new UnitTests("recovery.archive.ArchiveLocationTest")),
   STANDBY(1, new UnitTests("recovery.archive.StandbyTest")),
   ABANDONED_PROMOTION(1, new UnitTests("recovery.archive.AbandonedPromotionTest")),

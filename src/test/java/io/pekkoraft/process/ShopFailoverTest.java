@@ -183,7 +183,12 @@ class ShopFailoverTest {
 
   /** Steps 2 and 4 of {@code docs/journal/erasure.md}. */
   private static void erase(Cluster cluster, String product) {
-    assertThat(cluster.ctl("erase", "Product|" + product, "--yes", "--wait=120").exits(0).out())
+    var id = "Product|" + product;
+    assertThat(
+            cluster
+                .ctl("erase", id, "--yes", "--wait=120", "--confirm-deleted=sales")
+                .exits(0)
+                .out())
         .contains("All nodes have erased");
     cluster.ctl("request-base").exits(0);
     cluster.region().report("%s is erased", product);

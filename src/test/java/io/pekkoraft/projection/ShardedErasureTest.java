@@ -147,7 +147,7 @@ class ShardedErasureTest {
 
   private void erase(String id) throws Exception {
     forget(id);
-    await(RaftStore.get(system).storedEntities().erase(id, LONG));
+    await(RaftStore.get(system).storedEntities().erase(id, LONG, Set.of(NAME)));
     assertThat(await(ViewReader.of(system, VIEW).get(id))).isEmpty();
   }
 

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * A simulated application with customer and order entities, several {@link CustomerView}s of those
@@ -135,7 +136,8 @@ final class CustomerViewLoad {
 
   private CompletableFuture<?> erase(Entity entity, Duration timeout) {
     noteDeletion(entity);
-    return send(store -> store.storedEntities().erase(entity.id, timeout))
+    var confirmed = views.stream().map(it -> it.view.name).collect(Collectors.toSet());
+    return send(store -> store.storedEntities().erase(entity.id, timeout, confirmed))
         .whenComplete((existed, failure) -> {
           var outcome =
               failure == null ? "succeeds" : "fails: " + ExceptionCauses.unwrapped(failure);

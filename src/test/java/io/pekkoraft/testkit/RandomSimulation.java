@@ -4,6 +4,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClockTest;
 import io.pekkoraft.internal.core.raft.wal.JournalCrashTest;
 import io.pekkoraft.internal.recovery.archive.ArchiveChaosTest;
 import io.pekkoraft.internal.recovery.archive.ArchiveSimulation;
+import io.pekkoraft.internal.recovery.archive.ErasureSimulation;
 import io.pekkoraft.internal.store.replica.StoreScenarios;
 import io.pekkoraft.internal.store.writer.FencingScenarios;
 import io.pekkoraft.lock.LockChaos;
@@ -47,6 +48,7 @@ enum RandomSimulation {
   DISASTERS(4, DisasterChaos::run),
 
   ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
+  ERASURES(1, ErasureSimulation::run),
   TWO_ARCHIVERS(1, seed -> new ArchiveChaosTest().prefixes(seed));
 
   /** A search divides its time in this proportion. */

@@ -60,7 +60,8 @@ public interface RestoreResult {
   /**
    * The names of the machine groups (Raft groups that {@code ClusterRaft} runs) that existed, but
    * could not be restored because the archive has no usable snapshot of them. {@code
-   * ClusterRaft.init} creates these groups again, without data.
+   * ClusterRaft.init} creates these groups again, without data. Each of them was named in {@link
+   * RestoreTarget#withoutGroups}.
    */
   List<String> missingMachineGroups();
 }

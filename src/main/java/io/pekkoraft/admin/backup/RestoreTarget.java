@@ -25,6 +25,8 @@ public final class RestoreTarget {
   private final List<PeerId> peers;
   private final Optional<Integer> groups;
   private final List<String> zones;
+  private final List<String> omittedGroups;
+  private final boolean acceptsErasedData;
 
   private RestoreTarget(
       List<Path> directories,
@@ -32,7 +34,9 @@ public final class RestoreTarget {
       Optional<Boolean> cluster,
       List<PeerId> peers,
       Optional<Integer> groups,
-      List<String> zones) {
+      List<String> zones,
+      List<String> omittedGroups,
+      boolean acceptsErasedData) {
     this.directories = List.copyOf(directories);
 
     this.replicas = replicas;
@@ -40,6 +44,8 @@ public final class RestoreTarget {
     this.peers = List.copyOf(peers);
     this.groups = groups;
     this.zones = List.copyOf(zones);
+    this.omittedGroups = List.copyOf(omittedGroups);
+    this.acceptsErasedData = acceptsErasedData;
     if (directories.isEmpty()) {
       throw new IllegalArgumentException("directories must not be empty");
     }
@@ -54,7 +60,14 @@ public final class RestoreTarget {
    */
   public static RestoreTarget of(List<Path> directories) {
     return new RestoreTarget(
-        directories, Optional.empty(), Optional.empty(), List.of(), Optional.empty(), List.of());
+        directories,
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        Optional.empty(),
+        List.of(),
+        List.of(),
+        false);
   }
 
   /**
@@ -64,7 +77,15 @@ public final class RestoreTarget {
    * default is reduced accordingly.
    */
   public RestoreTarget withReplicas(int count) {
-    return new RestoreTarget(directories, Optional.of(count), cluster, peers, groups, zones);
+    return new RestoreTarget(
+        directories,
+        Optional.of(count),
+        cluster,
+        peers,
+        groups,
+        zones,
+        omittedGroups,
+        acceptsErasedData);
   }
 
   /**
@@ -74,7 +95,15 @@ public final class RestoreTarget {
    * ran only Raft groups that the application spawns itself.
    */
   public RestoreTarget withCluster(boolean isCluster) {
-    return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers, groups, zones);
+    return new RestoreTarget(
+        directories,
+        replicas,
+        Optional.of(isCluster),
+        peers,
+        groups,
+        zones,
+        omittedGroups,
+        acceptsErasedData);
   }
 
   /**
@@ -84,7 +113,8 @@ public final class RestoreTarget {
    * default is each group's voters in the backup, sorted by id.
    */
   public RestoreTarget withPeers(List<PeerId> ids) {
-    return new RestoreTarget(directories, replicas, cluster, ids, groups, zones);
+    return new RestoreTarget(
+        directories, replicas, cluster, ids, groups, zones, omittedGroups, acceptsErasedData);
   }
 
   /**
@@ -99,7 +129,15 @@ public final class RestoreTarget {
    * spawns itself.
    */
   public RestoreTarget withGroups(int count) {
-    return new RestoreTarget(directories, replicas, cluster, peers, Optional.of(count), zones);
+    return new RestoreTarget(
+        directories,
+        replicas,
+        cluster,
+        peers,
+        Optional.of(count),
+        zones,
+        omittedGroups,
+        acceptsErasedData);
   }
 
   /**
@@ -108,7 +146,37 @@ public final class RestoreTarget {
    * the zones are not set, the new cluster may first have to move replicas between its nodes.
    */
   public RestoreTarget withZones(List<String> names) {
-    return new RestoreTarget(directories, replicas, cluster, peers, groups, names);
+    return new RestoreTarget(
+        directories, replicas, cluster, peers, groups, names, omittedGroups, acceptsErasedData);
+  }
+
+  /**
+   * Lets the given machine groups (Raft groups that {@code ClusterRaft} runs) start without data if
+   * the archive has no usable snapshot of them. By default, the restore fails and names the groups.
+   */
+  public RestoreTarget withoutGroups(List<String> names) {
+    return new RestoreTarget(
+        directories, replicas, cluster, peers, groups, zones, names, acceptsErasedData);
+  }
+
+  /**
+   * Lets the restore bring back erased data that it cannot erase again: rows of views, and the data
+   * of an erasure that named no entity. By default, the restore fails and names that data. Entities
+   * whose erasure the archive has recorded stay erased in any case.
+   */
+  public RestoreTarget evenIfErased() {
+    return new RestoreTarget(
+        directories, replicas, cluster, peers, groups, zones, omittedGroups, true);
+  }
+
+  /** Returns the names that were passed to {@link #withoutGroups}, or an empty list. */
+  public List<String> omittedGroups() {
+    return omittedGroups;
+  }
+
+  /** Returns true if {@link #evenIfErased} was called. */
+  public boolean acceptsErasedData() {
+    return acceptsErasedData;
   }
 
   /** The data directory of each node. */

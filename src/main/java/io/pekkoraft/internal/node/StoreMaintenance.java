@@ -57,7 +57,12 @@ public final class StoreMaintenance {
         own -> ownErasure.start(own, client, store.scrub().orElseThrow(), store.checkpoints()));
     this.erasure =
         new ClusterErasure(
-            placement, withFiles.map(own -> ownErasure), archive, SystemClock.of(system));
+            placement,
+            withFiles.map(own -> ownErasure),
+            archive,
+            client,
+            system.settings().config(),
+            SystemClock.of(system));
     this.outvotedFiles =
         new OutvotedFiles(
             placement,
@@ -67,7 +72,8 @@ public final class StoreMaintenance {
         new ClusterMonitor.Store(
             placement.layout(),
             new ProjectionMonitor(system, placement, client),
-            () -> archive.map(ArchiveNode::status));
+            () -> archive.map(ArchiveNode::status),
+            ownErasure::awaitedViews);
   }
 
   EventGroups eventGroups() {

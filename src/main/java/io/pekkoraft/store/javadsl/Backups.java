@@ -54,8 +54,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  *   <li>Each <em>machine group</em> (a group that {@code ClusterRaft} runs for a state machine of
  *       the application), regardless of which nodes store it. Each is captured at a separate
  *       instant.
- *   <li>Each <em>plain group</em> (a group whose peers the application spawns itself) that has a
- *       peer on this node. Each is captured at a separate instant.
+ *   <li>Each <em>plain group</em> (a group whose peers the application spawns itself), unless
+ *       {@code pekko-raft.backup.excluded-groups} names it. Each is captured at a separate instant.
  * </ul>
  *
  * <p>This class also manages the <em>archive</em>, which is a continuous backup for point-in-time
@@ -270,6 +270,10 @@ public final class Backups {
    * backup (full backup) before that time. Machine groups (groups that {@code ClusterRaft} runs)
    * are restored from their last archived snapshot before that time; see {@link
    * RestoreResult#machineGroups}.
+   *
+   * <p>An entity that was erased after that time is erased again. The restore fails if other erased
+   * data would return (see {@link RestoreTarget#evenIfErased}), or if a machine group has no
+   * snapshot (see {@link RestoreTarget#withoutGroups}).
    *
    * @param archive the location of the archive, in the format of {@code
    *     pekko-raft.archive.location}

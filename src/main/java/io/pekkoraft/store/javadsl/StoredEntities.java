@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -117,13 +118,13 @@ public final class StoredEntities {
   /**
    * Erases an entity from the disks of all nodes, as the GDPR may require. This method {@linkplain
    * #delete deletes} the entity, normally waits until each {@code RaftProjection} has processed all
-   * the entity's events, and then removes the deleted data from the files of all nodes. Earlier
-   * backups and the archive (the continuous backup) still contain the data. It is safe to repeat
-   * the call.
+   * the entity's events, and then removes the deleted data from the files of all nodes. A restore
+   * from the archive (the continuous backup) repeats the erasure, but earlier single backups still
+   * contain the data. It is safe to repeat the call.
    *
-   * <p>This method does not itself delete the entity's rows from views. To erase these rows too,
-   * first let the entity persist a last event for which your projection handlers delete them. Rows
-   * that no handler deletes normally remain in the views.
+   * <p>This method cannot tell which rows of a view belong to the entity. If a view that may read
+   * the entity has any rows, the stage therefore fails after the entity has been erased. See {@link
+   * #erase(String, Duration, Set)}.
    *
    * <p>If the projection of a view may have passed one of the entity's events without processing
    * it, for example because it skipped the event after a failure, the handler may not have deleted
@@ -135,9 +136,24 @@ public final class StoredEntities {
    * @return a stage that completes with true if the entity existed. If the timeout expires, the
    *     stage fails with a {@link java.util.concurrent.TimeoutException} that names the projections
    *     or nodes that have not finished, and the nodes continue the erasure in the background. If
-   *     nodes are down, the stage fails with an {@link IllegalStateException} that names them
+   *     nodes are down, or data may remain in views, the stage fails with an {@link
+   *     IllegalStateException} that names them
    */
   public CompletionStage<Boolean> erase(String persistenceId, Duration timeout) {
+    return erase(persistenceId, timeout, Set.of());
+  }
+
+  /**
+   * Erases an entity like {@link #erase(String, Duration)}, in an application that has views. First
+   * let the entity persist a last event for which your projection handlers delete its rows.
+   *
+   * @param confirmedDeleted the names of the views that have no rows of the entity once they have
+   *     processed all of its events. If the default snapshot store is not part of this library,
+   *     delete the entity's snapshots there, and add the plugin's id
+   */
+  public CompletionStage<Boolean> erase(
+      String persistenceId, Duration timeout, Set<String> confirmedDeleted) {
+    var confirmed = Set.copyOf(confirmedDeleted);
     Objects.requireNonNull(timeout, "timeout must not be null");
     var request =
         new ErasureRequest(
@@ -150,7 +166,7 @@ public final class StoredEntities {
             Node.get(system)
                 .maintenance()
                 .erasure()
-                .erase(request, timeout, callbacks)
+                .erase(request, confirmed, timeout, callbacks)
                 .thenApply(done -> existed));
   }
 

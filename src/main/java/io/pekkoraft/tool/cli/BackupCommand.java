@@ -12,7 +12,7 @@ import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
-import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
+import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.store.javadsl.Backups;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,9 +105,9 @@ final class BackupCommand {
       name = "backup",
       description = {
         "Writes a backup to a directory on this machine, while the cluster keeps running.",
-        "The backup contains the event store of the whole cluster at one instant, and all machine"
-            + " groups (started with ClusterRaft). It also contains the plain groups (spawned with"
-            + " RaftGroup) of the node that answers."
+        "The backup contains the event store of the whole cluster at one instant, all machine"
+            + " groups (started with ClusterRaft), and all plain groups (spawned with RaftGroup)."
+            + " It fails if a group is unavailable."
       })
   static final class Create extends CtlCommand.Subcommand {
     /**
@@ -287,11 +287,28 @@ final class BackupCommand {
                 + " Default: the ids of the former voters.")
     private List<PeerId> peers = new ArrayList<>();
 
+    @Option(
+        names = "--without-group",
+        paramLabel = "NAME",
+        split = ",",
+        description =
+            "Lets this machine group start without data if the archive has no snapshot of it.")
+    private List<String> omittedGroups = new ArrayList<>();
+
+    @Option(
+        names = "--even-if-erased",
+        description =
+            "Restores even if erased data returns that the restore can't erase again, such as rows"
+                + " of views. Entities whose erasure the archive has recorded stay erased.")
+    private boolean acceptsErasedData;
+
     @Mixin private StandbyCommands.Nodes nodes;
 
     @Override
     public void run() {
-      var target = RestoreTarget.of(targets).withPeers(peers).withZones(zones);
+      var target =
+          RestoreTarget.of(targets).withPeers(peers).withZones(zones).withoutGroups(omittedGroups);
+      target = acceptsErasedData ? target.evenIfErased() : target;
       target = groups.map(target::withGroups).orElse(target);
 
       target = replicas.map(target::withReplicas).orElse(target);
@@ -357,7 +374,7 @@ final class BackupCommand {
               + targets
               + ".");
       if (result.groups() > 0) {
-        println(StandbyCoordination.REPEAT_ERASURES);
+        println(Standby.noteOnErasures(isArchive()));
       }
       result
           .peers()

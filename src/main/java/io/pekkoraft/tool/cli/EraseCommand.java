@@ -14,6 +14,7 @@ import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.ops.repair.RepairReport.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +35,9 @@ import picocli.CommandLine.Parameters;
  * may therefore remain if the projection has <em>skipped</em> an event (it was told not to process
  * the event) or <em>missed</em> one (the event was removed before the projection read it). Without
  * {@code --force}, the erasure waits as long as it finds a view that may still contain rows of
- * deleted entities, and tells the operator to rebuild the view or to delete the rows.
+ * deleted entities, and tells the operator to rebuild the view or to delete the rows. The command
+ * cannot tell which rows belong to an entity, so it finally fails unless the operator has confirmed
+ * each view that may have such rows.
  */
 @Command(
     name = "erase",
@@ -43,7 +46,8 @@ import picocli.CommandLine.Parameters;
           + " deletes that entity.",
       "The erasure waits for projections that have not processed the deleted events yet, and for"
           + " views that may have skipped or missed these events.",
-      "If some nodes have not finished erasing, the command lists them and exits with code 1."
+      "If some nodes have not finished erasing, or views may have rows of the entity, the command"
+          + " names them and exits with code 1."
     })
 final class EraseCommand extends EntityCommands.InNamespace {
   private static final long POLL_MILLIS = 250;
@@ -67,12 +71,22 @@ final class EraseCommand extends EntityCommands.InNamespace {
               + " and its rows may still contain the deleted data.")
   private boolean force;
 
+  @Option(
+      names = "--confirm-deleted",
+      paramLabel = "VIEW",
+      split = ",",
+      description =
+          "Confirms that this view has no rows of the entity any more. Also takes the id of a"
+              + " snapshot plugin that is not part of Pekko Raft.")
+  private List<String> confirmed = new ArrayList<>();
+
   @Mixin private Confirmation confirmation;
 
   @Override
   public Integer call() throws InterruptedException {
     requireUsage(waitSeconds >= 0, "--wait must not be negative.");
     requireUsage(id.isPresent() || namespace.isEmpty(), "--namespace needs an ID.");
+    requireUsage(id.isPresent() || confirmed.isEmpty(), "--confirm-deleted needs an ID.");
     if (id.isPresent() || force) {
       confirmation.require(ctl, this::effect);
     }
@@ -80,6 +94,13 @@ final class EraseCommand extends EntityCommands.InNamespace {
     var report = erase();
     var remaining = report.remaining().stream().map(NodeProgress::node).toList();
     ctl.show(report, () -> print(report, remaining));
+    var unconfirmed =
+        report.unconfirmed(
+            confirmed,
+            names -> "repeat this command with --confirm-deleted " + String.join(",", names) + ".");
+    if (remaining.isEmpty() && unconfirmed.isPresent()) {
+      throw new CommandException(ExitCode.FAILED, unconfirmed.get());
+    }
     return remaining.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
   }
 

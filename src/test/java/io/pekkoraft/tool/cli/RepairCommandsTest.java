@@ -303,18 +303,24 @@ class RepairCommandsTest {
   }
 
   @Test
-  @DisplayName("an erased entity is put back only with --even-if-erased")
+  @DisplayName("the archive does not give an erased entity back")
   void undeleteErased() throws Exception {
     append("erased-1", Paid.by("ann"));
-    var command = "undelete-entity erased-1 --time " + awaitArchived();
+    append("deleted-1", Paid.by("bob"));
+    var time = " --time " + awaitArchived();
+    ctl("delete-entity deleted-1 --yes").exits(0);
     ctl("erase erased-1 --yes").exits(0);
 
-    assertThat(ctl(command).exits(1).err()).contains("may have been erased", "--even-if-erased");
-    assertThat(ctl(command + " --force").exits(1).err()).contains("may have been erased");
+    for (var command : List.of("events", "undelete-entity --force --even-if-erased")) {
+      assertThat(ctl(command + " erased-1" + time).exits(1).err()).contains("was erased after");
+    }
     assertThat(store(TestEvents.replay("erased-1", 1)).events()).isEmpty();
 
-    ctl(command + " --even-if-erased").exits(0);
-    assertThat(store(TestEvents.replay("erased-1", 1)).events()).hasSize(1);
+    var other = "undelete-entity deleted-1" + time;
+    assertThat(ctl(other + " --force").exits(1).err())
+        .contains("may have been erased", "--even-if-erased");
+    ctl(other + " --even-if-erased").exits(0);
+    assertThat(store(TestEvents.replay("deleted-1", 1)).events()).hasSize(1);
   }
 
   record Measured(String owner, List<Object> values, long serial) implements CborSerializable {}

@@ -1,9 +1,14 @@
 package io.pekkoraft.internal.ops.adminapi;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The request and response bodies of the admin routes that {@code pekko-raft ctl erase} and {@code
@@ -72,6 +77,14 @@ public interface ErasureApi {
   record NodeProgress(String node, Progress progress) {}
 
   /**
+   * A view or a snapshot plugin that may have data of an erased entity. Only the application knows
+   * whether it does.
+   *
+   * @param description a sentence for the operator
+   */
+  record Unchecked(String name, String description) {}
+
+  /**
    * The progress of a requested erasure in the whole cluster.
    *
    * <p>If the cluster has an archive (a continuous backup), the erasure is recorded there once no
@@ -81,8 +94,38 @@ public interface ErasureApi {
    * @param nodes one entry for each data directory (the directory in which a node stores its data)
    *     in the cluster. An additional entry named {@code archive} is present if the attempt to
    *     record the erasure in the archive has failed or timed out
+   * @param unchecked the places outside the entity that may have its data. The list is empty while
+   *     a node is erasing
    */
-  record ErasureReport(List<NodeProgress> nodes) {
+  record ErasureReport(
+      List<NodeProgress> nodes, @JsonSetter(nulls = Nulls.AS_EMPTY) List<Unchecked> unchecked) {
+    public ErasureReport(List<NodeProgress> nodes) {
+      this(nodes, List.of());
+    }
+
+    /**
+     * Returns sentences that name the places where data of the entity may remain, or empty if
+     * {@code confirmed} contains the names of all such places.
+     *
+     * @param howToConfirm returns the instruction for confirming the given names
+     */
+    public Optional<String> unconfirmed(
+        Collection<String> confirmed, Function<List<String>, String> howToConfirm) {
+      if (unchecked.stream().allMatch(it -> confirmed.contains(it.name()))) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          unchecked.stream()
+              .filter(it -> !confirmed.contains(it.name()))
+              .map(Unchecked::description)
+              .collect(
+                  Collectors.joining(
+                      " ",
+                      "The entity is erased from the event store, but its data may remain. ",
+                      " When that data is gone, "
+                          + howToConfirm.apply(unchecked.stream().map(Unchecked::name).toList()))));
+    }
+
     /** Returns the nodes that are still working on the erasure. */
     public List<NodeProgress> erasing() {
       return nodes.stream().filter(it -> it.progress().state() == State.ERASING).toList();

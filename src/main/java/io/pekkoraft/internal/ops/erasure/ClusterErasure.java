@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.ops.erasure;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.cluster.placement.Placement;
@@ -15,11 +16,14 @@ import io.pekkoraft.internal.ops.adminapi.ErasureApi.NodeProgress;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.State;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
+import io.pekkoraft.internal.recovery.archive.ErasureRecord;
+import io.pekkoraft.internal.store.client.EventClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,6 +66,8 @@ public final class ClusterErasure {
   private final Placement placement;
   private final Optional<NodeErasure> own;
   private final Optional<ArchiveNode> archive;
+  private final EventClient client;
+  private final Config config;
   private final SystemClock clock;
 
   /**
@@ -94,8 +100,12 @@ public final class ClusterErasure {
       Placement placement,
       Optional<NodeErasure> own,
       Optional<ArchiveNode> archive,
+      EventClient client,
+      Config config,
       SystemClock clock) {
     this.placement = placement;
+    this.client = client;
+    this.config = config;
     this.own = own;
     this.archive = archive;
     this.clock = clock;
@@ -124,17 +134,28 @@ public final class ClusterErasure {
    */
   public CompletableFuture<Done> erase(
       ErasureRequest request, Duration timeout, Executor executor) {
+    return erase(request, Set.of(), timeout, executor);
+  }
+
+  /**
+   * Works like {@link #erase(ErasureRequest, Duration, Executor)}. The future also fails with an
+   * {@link IllegalStateException} if a place that is not among {@code confirmed} may have data of
+   * the entity; see {@link ErasureReport#unchecked}.
+   */
+  public CompletableFuture<Done> erase(
+      ErasureRequest request, Set<String> confirmed, Duration timeout, Executor executor) {
     var result = new CompletableFuture<Done>();
     var start = clock.nanoTime();
     BooleanSupplier isLate =
         () -> Duration.ofNanos(clock.nanoTime() - start).compareTo(timeout) > 0;
-    follow(() -> begin(request), request, isLate, result, executor);
+    follow(() -> begin(request), request, confirmed, isLate, result, executor);
     return result;
   }
 
   private void follow(
       Supplier<CompletionStage<ErasureReport>> ask,
       ErasureRequest request,
+      Set<String> confirmed,
       BooleanSupplier isLate,
       CompletableFuture<Done> result,
       Executor executor) {
@@ -145,7 +166,11 @@ public final class ClusterErasure {
               if (failure != null) {
                 result.completeExceptionally(ExceptionCauses.unwrapped(failure));
               } else if (report.remaining().isEmpty()) {
-                result.complete(Done.done());
+                report
+                    .unconfirmed(confirmed, ClusterErasure::howToConfirm)
+                    .ifPresentOrElse(
+                        text -> result.completeExceptionally(new IllegalStateException(text)),
+                        () -> result.complete(Done.done()));
               } else if (report.erasing().isEmpty()) {
                 result.completeExceptionally(new IllegalStateException(notErased(report)));
               } else if (isLate.getAsBoolean()) {
@@ -154,10 +179,17 @@ public final class ClusterErasure {
                 clock
                     .orTimeout(new CompletableFuture<Void>(), POLL_INTERVAL)
                     .whenComplete((none, elapsed) ->
-                        follow(() -> progress(request), request, isLate, result, executor));
+                        follow(
+                            () -> progress(request), request, confirmed, isLate, result, executor));
               }
             },
             executor);
+  }
+
+  private static String howToConfirm(List<String> names) {
+    return "call StoredEntities.erase(id, timeout, Set.of(\""
+        + String.join("\", \"", names)
+        + "\")).";
   }
 
   private static String notErased(ErasureReport report) {
@@ -182,7 +214,34 @@ public final class ClusterErasure {
   }
 
   private CompletionStage<ErasureReport> askAll(Call call) {
-    return askNodes(call).thenCompose(report -> noteInArchive(call.id(), report));
+    return askNodes(call).thenCompose(report -> complete(call, report));
+  }
+
+  /** Once no node is erasing any more, records the erasure, and reports where data may remain. */
+  private CompletionStage<ErasureReport> complete(Call call, ErasureReport report) {
+    var isErased = report.remaining().size() < report.nodes().size();
+    var needsOutcome = call.entity().isPresent() || archive.isPresent();
+    if (!report.erasing().isEmpty() || !isErased || !needsOutcome) {
+      return noteInArchive(call.id(), report, Optional.empty());
+    }
+    return ErasureOutcome.read(client, config, call.entity(), call.isForced())
+        .thenCompose(outcome ->
+            noteInArchive(
+                call.id(),
+                new ErasureReport(report.nodes(), outcome.unchecked()),
+                Optional.of(outcome.record())))
+        .exceptionally(failure -> {
+          var detail =
+              "The result of the erasure can't be read: " + ExceptionCauses.reasonOf(failure);
+          var state = report.remaining().isEmpty() ? State.ERASING : State.ABSENT;
+          return with(report, new NodeProgress("event store", new Progress(state, detail)));
+        });
+  }
+
+  private static ErasureReport with(ErasureReport report, NodeProgress line) {
+    var lines = new ArrayList<>(report.nodes());
+    lines.add(line);
+    return new ErasureReport(lines);
   }
 
   /**
@@ -190,12 +249,13 @@ public final class ClusterErasure {
    * stored in time, returns the report with an additional entry for the archive, so that the
    * erasure does not appear complete.
    */
-  private CompletionStage<ErasureReport> noteInArchive(String id, ErasureReport report) {
+  private CompletionStage<ErasureReport> noteInArchive(
+      String id, ErasureReport report, Optional<ErasureRecord> record) {
     if (archive.isEmpty() || !report.erasing().isEmpty()) {
       notes.remove(id);
       return CompletableFuture.completedStage(report);
     }
-    var note = notes.computeIfAbsent(id, it -> archive.get().noteErasure());
+    var note = notes.computeIfAbsent(id, it -> archive.get().noteErasure(record));
     return clock
         .orTimeout(note.copy(), TIMEOUT)
         .handle((stored, failure) -> {
@@ -208,8 +268,8 @@ public final class ClusterErasure {
 
   private static ErasureReport waitingForArchive(ErasureReport report, Throwable failure) {
     var detail =
-        "The erasure must be noted in the archive (the continuous backup), so that a standby also"
-            + " erases the deleted data. "
+        "The erasure must be noted in the archive (the continuous backup), so that a standby or a"
+            + " restore also erases the deleted data. "
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));
@@ -220,9 +280,7 @@ public final class ClusterErasure {
         ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;
     var state = isRefused ? State.ABSENT : State.ERASING;
-    var lines = new ArrayList<>(report.nodes());
-    lines.add(new NodeProgress("archive", new Progress(state, detail)));
-    return new ErasureReport(lines);
+    return with(report, new NodeProgress("archive", new Progress(state, detail)));
   }
 
   private CompletionStage<ErasureReport> askNodes(Call call) {

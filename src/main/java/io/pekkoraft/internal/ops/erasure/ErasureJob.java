@@ -79,6 +79,9 @@ final class ErasureJob implements BackgroundJob {
    */
   private String lastWarning = "";
 
+  /** The views for which requests waited at the last step. Other threads read this field. */
+  private volatile List<String> awaitedViews = List.of();
+
   private static final class Request {
     final ProjectionWait projections;
 
@@ -127,7 +130,12 @@ final class ErasureJob implements BackgroundJob {
         .orElse(Duration.ZERO);
   }
 
+  List<String> awaitedViews() {
+    return awaitedViews;
+  }
+
   Progress request(String id, ProjectionWait projections) {
+    requests.values().forEach(it -> it.projections.onLaterRequest(projections));
     requests.putIfAbsent(id, new Request(projections));
     if (requests.size() > MAX_REQUESTS) {
       requests.remove(requests.keySet().iterator().next());
@@ -153,6 +161,11 @@ final class ErasureJob implements BackgroundJob {
     try {
       readOldestDeletion();
       requests.values().forEach(it -> it.projections.check(node.client(), node.wake()));
+      awaitedViews =
+          requests.values().stream()
+              .flatMap(it -> it.projections.awaitedView().stream())
+              .distinct()
+              .toList();
       return running.map(this::advance).orElseGet(this::beginIfDue);
     } catch (RuntimeException e) {
       LOG.debug("A step of an erasure has failed, and will be repeated.", e);

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -82,6 +83,14 @@ public final class NodeErasure implements Extension {
    */
   public Duration overdue() {
     return started.map(it -> it.job().overdue()).orElse(Duration.ZERO);
+  }
+
+  /**
+   * Returns the views that keep a requested erasure waiting until an operator repairs them; see
+   * {@link RemainingRows}. This method does not block.
+   */
+  public List<String> awaitedViews() {
+    return started.map(it -> it.job().awaitedViews()).orElse(List.of());
   }
 
   /**

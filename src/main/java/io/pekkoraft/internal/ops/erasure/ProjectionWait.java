@@ -66,9 +66,22 @@ final class ProjectionWait {
       CompletableFuture.failedFuture(
           new IllegalStateException("The newest offset of the event store has not been read yet."));
 
-  private Optional<CompletableFuture<Optional<String>>> answer = Optional.empty();
-  private Optional<String> obstacle = Optional.empty();
+  private Optional<CompletableFuture<Optional<Obstacle>>> answer = Optional.empty();
+  private Optional<Obstacle> obstacle = Optional.empty();
   private boolean isOver;
+  private boolean isOverruled;
+
+  /**
+   * The reason for waiting.
+   *
+   * @param text sentences for the operator, which may name an entity
+   * @param view the view that keeps the erasure waiting until an operator acts
+   */
+  record Obstacle(String text, Optional<String> view) {
+    private static Optional<Obstacle> of(Optional<String> text) {
+      return text.map(it -> new Obstacle(it, Optional.empty()));
+    }
+  }
 
   /**
    * Creates the wait for one erasure request.
@@ -84,6 +97,15 @@ final class ProjectionWait {
     this.remainingRows = new RemainingRows(entity, TIMEOUT);
   }
 
+  /** Returns the view that an operator must repair, unless a forced erasure has done the job. */
+  Optional<String> awaitedView() {
+    return obstacle.filter(_ -> !isOverruled).flatMap(Obstacle::view);
+  }
+
+  void onLaterRequest(ProjectionWait later) {
+    isOverruled |= later.isForced && (later.entity.isEmpty() || later.entity.equals(entity));
+  }
+
   boolean isOver() {
     return isOver;
   }
@@ -93,7 +115,7 @@ final class ProjectionWait {
    * the first check has produced a result, and after the wait is over.
    */
   Optional<String> obstacle() {
-    return obstacle;
+    return obstacle.map(Obstacle::text);
   }
 
   /**
@@ -114,15 +136,15 @@ final class ProjectionWait {
     }
   }
 
-  private void take(Optional<String> found) {
+  private void take(Optional<Obstacle> found) {
     if (found.isPresent() && !found.equals(obstacle)) {
-      LOG.info("A requested erasure has not begun. {}", found.get());
+      LOG.info("A requested erasure has not begun. {}", found.get().text());
     }
     obstacle = found;
     isOver = found.isEmpty();
   }
 
-  private CompletableFuture<Optional<String>> ask(EventClient client) {
+  private CompletableFuture<Optional<Obstacle>> ask(EventClient client) {
     if (awaitedTo.isCompletedExceptionally()) {
       awaitedTo =
           client
@@ -132,11 +154,14 @@ final class ProjectionWait {
     }
     return awaitedTo
         .thenCompose(to -> entity.isPresent() ? ofEntity(client, to) : ofAll(client, to))
+        .thenApply(Obstacle::of)
         .thenCompose(
             found -> found.isPresent() || isForced ? completedStage(found) : ofViews(client))
         .thenCompose(found -> found.isPresent() ? completedStage(found) : ofOldRows(client))
         .exceptionally(e ->
-            Optional.of("It waits for a group of the event store: " + ExceptionCauses.reasonOf(e)));
+            Obstacle.of(
+                Optional.of(
+                    "It waits for a group of the event store: " + ExceptionCauses.reasonOf(e))));
   }
 
   private CompletionStage<Optional<String>> ofEntity(EventClient client, long to) {
@@ -159,7 +184,7 @@ final class ProjectionWait {
         });
   }
 
-  private CompletionStage<Optional<String>> ofViews(EventClient client) {
+  private CompletionStage<Optional<Obstacle>> ofViews(EventClient client) {
     return ProjectionCalls.list(client, /* mayBeStale= */ false, TIMEOUT)
         .thenCompose(projections -> remainingRows.find(client, projections));
   }
@@ -171,7 +196,7 @@ final class ProjectionWait {
    * run before the rows wait for the sweep, and {@code ofViews} would run after they have stopped
    * belonging to the view.
    */
-  private CompletionStage<Optional<String>> ofOldRows(EventClient client) {
+  private CompletionStage<Optional<Obstacle>> ofOldRows(EventClient client) {
     return client
         .askAllGroups(ListUnswept::new, TIMEOUT)
         .thenApply(groups ->
@@ -181,7 +206,8 @@ final class ProjectionWait {
                 .map(name ->
                     "It waits for the old rows of view "
                         + name
-                        + " to be removed in the background."));
+                        + " to be removed in the background."))
+        .thenApply(Obstacle::of);
   }
 
   private CompletionStage<Optional<String>> waitingFor(

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.ops.erasure;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.ops.erasure.ProjectionWait.Obstacle;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SkipRecord;
@@ -78,20 +79,25 @@ final class RemainingRows {
   }
 
   /**
-   * Looks for the first view that may still contain rows of the deleted data. Returns a message for
-   * the operator with the reason and the remedies, or empty if the check finds no such view.
+   * Looks for the first view that may still contain rows of the deleted data. Returns empty if the
+   * check finds no such view.
    */
-  CompletionStage<Optional<String>> find(EventClient client, List<ProjectionState> projections) {
-    var builds =
-        projections.stream()
-            .flatMap(it -> it.live().stream())
-            .filter(it -> it.view().isPresent() && mayRead(it))
-            .toList();
+  CompletionStage<Optional<Obstacle>> find(EventClient client, List<ProjectionState> projections) {
     return firstOf(
-        builds,
+        readers(projections),
         build ->
             reasonOf(new StoredProjection(build.name(), client, timeout), build)
-                .thenApply(reason -> reason.map(it -> describe(build, it))));
+                .thenApply(reason ->
+                    reason.map(
+                        it -> new Obstacle(describe(build, it), Optional.of(build.name())))));
+  }
+
+  /** Returns the builds of the views that may have read the deleted data. */
+  List<ProjectionState> readers(List<ProjectionState> projections) {
+    return projections.stream()
+        .flatMap(it -> it.live().stream())
+        .filter(it -> it.view().isPresent() && mayRead(it))
+        .toList();
   }
 
   private boolean mayRead(ProjectionState build) {
@@ -220,9 +226,9 @@ final class RemainingRows {
    * Runs {@code check} on one item after another, and returns the first non-empty result without
    * checking the remaining items.
    */
-  private static <T> CompletionStage<Optional<String>> firstOf(
-      List<T> items, Function<T, CompletionStage<Optional<String>>> check) {
-    CompletionStage<Optional<String>> found = completedStage(Optional.empty());
+  private static <T, R> CompletionStage<Optional<R>> firstOf(
+      List<T> items, Function<T, CompletionStage<Optional<R>>> check) {
+    CompletionStage<Optional<R>> found = completedStage(Optional.empty());
     for (var item : items) {
       found = found.thenCompose(it -> it.isPresent() ? completedStage(it) : check.apply(item));
     }

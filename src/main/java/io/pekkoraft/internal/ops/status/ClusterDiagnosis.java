@@ -316,6 +316,16 @@ public final class ClusterDiagnosis {
     return reasons.values().stream().limit(1).map(problem.withNodes(nodes)::withAdvice);
   }
 
+  /** The text omits the reason, which may name an entity. */
+  static Problem ofWaitingErasure(String view) {
+    var text = "An erasure waits, because view " + view + " may still have rows of deleted data.";
+    return Problem.of(Kind.ERASURE_WAITING, text)
+        .withAdvice(
+            "Run `pekko-raft ctl rebuild "
+                + view
+                + "`. Or delete the rows, and repeat `ctl erase` with --force.");
+  }
+
   static Problem ofLateScrub(String node, String advice) {
     var text = "The scrub of " + node + " does not finish within its interval.";
     return Problem.of(Kind.SCRUB_LATE, text).withNodes(List.of(node)).withAdvice(advice);

@@ -78,7 +78,8 @@ public final class ClusterMonitor implements Extension {
   public record Store(
       GroupLayout layout,
       ProjectionMonitor projections,
-      Supplier<Optional<ArchiveStatus>> archive) {}
+      Supplier<Optional<ArchiveStatus>> archive,
+      Supplier<List<String>> viewsBlockingErasure) {}
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;
@@ -221,7 +222,8 @@ public final class ClusterMonitor implements Extension {
                   List.of(),
                   Optional.empty(),
                   gate.refusal(),
-                  Optional.empty()));
+                  Optional.empty(),
+                  List.of()));
     }
     return disk.get()
         .thenApply(own ->
@@ -234,7 +236,11 @@ public final class ClusterMonitor implements Extension {
                 ScrubStatus.get(system).disputed(),
                 ScrubStatus.get(system).late(),
                 gate.refusal(),
-                Optional.of(SharedSettings.of(system.settings().config()))));
+                Optional.of(SharedSettings.of(system.settings().config())),
+                placed
+                    .flatMap(Placed::store)
+                    .map(it -> it.viewsBlockingErasure().get())
+                    .orElse(List.of())));
   }
 
   private void sampleTraffic() {

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.ops.status;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
@@ -23,6 +25,7 @@ import java.util.Optional;
  * @param whyClosed the reason why the node is closed for writes (for example so that a standby copy
  *     of the cluster can take over), or empty if it is open
  * @param settings empty without the journal, and on a node with version 0.4.0
+ * @param viewsBlockingErasure the views for whose repair a requested erasure waits on this node
  */
 record NodeUsage(
     Optional<Disk> disk,
@@ -33,7 +36,8 @@ record NodeUsage(
     List<String> disputedGroups,
     Optional<String> lateScrub,
     Optional<String> whyClosed,
-    Optional<SharedSettings> settings) {
+    Optional<SharedSettings> settings,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> viewsBlockingErasure) {
   byte[] encode() {
     return AdminJson.write(this);
   }

@@ -270,12 +270,14 @@ final class StatusCollector {
     byName.forEach((name, usage) -> usage.whyClosed().ifPresent(it -> closed.put(name, it)));
     var settings = new TreeMap<String, SharedSettings>();
     byName.forEach((name, usage) -> usage.settings().ifPresent(it -> settings.put(name, it)));
+    var views = byName.values().stream().flatMap(it -> it.viewsBlockingErasure().stream());
     return Stream.of(
             ClusterDiagnosis.ofClosedNodes(closed),
             SharedSettings.problems(settings),
             ClusterDiagnosis.ofOpenPorts(open),
             clocks,
-            scrubs)
+            scrubs,
+            views.distinct().map(ClusterDiagnosis::ofWaitingErasure))
         .flatMap(it -> it);
   }
 

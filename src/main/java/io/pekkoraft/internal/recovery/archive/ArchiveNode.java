@@ -387,8 +387,11 @@ public final class ArchiveNode {
    * the note, so that it can remove that data from its own files too. The future fails if this node
    * knows that the {@link OwnershipCheck} has forbidden the cluster to write to the archive
    * location.
+   *
+   * @param record the record from which a restore repeats the erasure, or empty if no node has
+   *     completed the erasure
    */
-  public CompletableFuture<Void> noteErasure() {
+  public CompletableFuture<Void> noteErasure(Optional<ErasureRecord> record) {
     if (archiver.isRefused()) {
       return CompletableFuture.failedFuture(
           archive.refused(
@@ -396,7 +399,12 @@ public final class ArchiveNode {
                   + " location. Correct the problem that `pekko-raft ctl status` shows, and then"
                   + " repeat the erasure."));
     }
-    return CompletableFuture.runAsync(() -> OperatorNotes.addErasure(archive), threads);
+    return CompletableFuture.runAsync(
+        () -> {
+          OperatorNotes.addErasure(archive);
+          record.ifPresent(new ErasureRecords(archive)::add);
+        },
+        threads);
   }
 
   /**

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import java.util.UUID;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Writes and reads <em>notes</em>: small objects in the backup archive which normally record that

@@ -495,6 +495,7 @@ public final class RestorePlanner {
     }
     if (expired.isEmpty()) {
       toEnd();
+      new ErasureRecords(archive).verifyAfter(chains.getFirst().base().offset());
     }
     progress.accept(new BackupProgressValue(done.get(), 1));
     return expired.isEmpty() ? ranges() : archive.planner().ranges();

@@ -16,6 +16,7 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import io.pekkoraft.internal.store.schema.EntityCopy;
+import io.pekkoraft.internal.store.schema.ErasedEntity;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -86,6 +87,22 @@ public final class ScratchRestore {
                   + " at "
                   + time
                   + ". Check its type and id, and choose a time before its deletion.");
+    }
+    // Read the records last, because an erasure may have completed during the restore.
+    var hash = ErasedEntity.hashOf(persistenceId);
+    if (new ErasureRecords(planner.archive())
+        .after(steps.offset()).stream()
+            .flatMap(record -> record.entity().stream())
+            .filter(erased -> erased.idHash().equals(hash))
+            .anyMatch(erased -> erased.covers(steps.offset(), entity.events(1, 1).erasedAt()))) {
+      throw planner
+          .archive()
+          .refused(
+              "records that "
+                  + persistenceId
+                  + " was erased after "
+                  + time
+                  + ". Erased data can't be read or restored.");
     }
     return entity;
   }

@@ -71,8 +71,9 @@ public final class LocalRestore implements BackgroundJob {
 
   /**
    * The deadline for erasure, which is the physical removal of deleted data from the files. This
-   * deadline is never reached, because a restore does not erase data. The restored databases record
-   * the time of their oldest unerased deletion, and the new cluster erases the data accordingly.
+   * deadline is never reached, because a restore erases only for {@link RepeatedErasures}. The
+   * restored databases record the time of their oldest unerased deletion, and the new cluster
+   * erases the data accordingly.
    */
   private static final Duration NO_ERASURE = Duration.ofDays(365_000);
 
@@ -146,6 +147,7 @@ public final class LocalRestore implements BackgroundJob {
     var shape = RestorePlan.shapeOf(selection.base(), target, paths.size());
     var state = selection.state();
     state.snapshots().requireClock(Stopwatch.wallTime(environment.clock()), state.cut().time());
+    RestoreCompleteness.require(source, state, target);
     var command = List.of(source.clusterId(), shape, RestorePlan.zonesOf(target), paths).toString();
     if (shape.groups() > 0) {
       RocksDbDependency.require();

@@ -573,6 +573,7 @@ public final class Standby implements BackgroundJob {
   private StandbyCoordination.Plan propose() {
     tail.refresh();
     var end = options.end().map(tail::select);
+    end.ifPresent(it -> RestoreCompleteness.require(tail, it.state(), options.target()));
     var base = end.map(RestoreSource.Selection::base).orElseGet(() -> followed().newestBase());
     var shape = RestorePlan.shapeOf(base, options.target(), options.nodes());
     var id = UUID.randomUUID().toString();
@@ -780,7 +781,8 @@ public final class Standby implements BackgroundJob {
       if (!coordination.mayFound(directory.id(), directory.token())) {
         return joinWithoutData(decided);
       }
-      directory.prepare(decided, replay.consistent().orElseThrow());
+      var erasures = RepeatedErasures.agree(tail, coordination, decided, options);
+      directory.prepare(decided, replay.consistent().orElseThrow(), erasures);
       return busy();
     }
     directory.adopt(decided.cluster(), replay.consistent());
@@ -791,13 +793,21 @@ public final class Standby implements BackgroundJob {
     succeeded();
     damage = Optional.empty();
     if (plan.end().isPresent() && options.run().isEmpty()) {
-      environment.out().accept(StandbyCoordination.REPEAT_ERASURES);
+      environment.out().accept(noteOnErasures(tail instanceof ArchiveTail));
     }
     return end(
         (plan.end().isPresent() ? "The restore is complete." : "The standby is promoted.")
             + " Start the node on ["
             + directory
             + "].");
+  }
+
+  /** Returns what the operator must know about erased data after a restore. */
+  public static String noteOnErasures(boolean isOfArchive) {
+    return isOfArchive
+        ? "The entities whose erasure the archive has recorded stay erased. Releases before 0.5.0"
+            + " recorded no entities."
+        : StandbyCoordination.REPEAT_ERASURES;
   }
 
   private void publish() {

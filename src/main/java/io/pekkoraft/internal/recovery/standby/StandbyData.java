@@ -299,23 +299,25 @@ final class StandbyData implements AutoCloseable {
    * Durably prepares the databases for the new cluster, in two steps. First, if the number of event
    * groups has changed, the method merges the per-group records of the former groups, such as their
    * last offsets; see {@link GroupRewrite#finish}. Then it makes each group assign only offsets
-   * (positions in the order of all writes) that are above both {@code highestOffset} and that
-   * group's own {@linkplain #offsetBound bound} for {@code time}. Otherwise, a projection that
-   * resumes from an offset of the former cluster could skip new events.
+   * (positions in the order of all writes) that are above both the decision's highest offset and
+   * that group's own {@linkplain #offsetBound bound} for the decision's time. Otherwise, a
+   * projection that resumes from an offset of the former cluster could skip new events.
    *
-   * <p>Both steps make the same changes in every replica of a group. The method can be repeated
-   * after a crash.
-   *
-   * @param highestOffset a bound for all groups: the maximum of the offsets that were found in the
-   *     archive and of the {@link #offsetBound} that each node has reported
-   * @param time the time at which it was decided to start the new cluster, which is the same on all
-   *     nodes
+   * <p>Between the two steps, the method repeats the given erasures. All steps make the same
+   * changes in every replica of a group. The method can be repeated after a crash.
    */
-  void finish(long highestOffset, Instant time) {
+  void finish(StandbyCoordination.Decision decision, RepeatedErasures erasures) {
+    var highestOffset = decision.highestOffset();
+    var time = decision.cluster().time();
+    // Otherwise a restart would apply segments again, on top of the repeated erasures.
+    flush();
     rewrite.finish();
+    stores().forEach(store -> erasures.applyTo(store, decision));
+    if (erasures.rewriteAfter().filter(segment -> !hasErased(segment)).isPresent()) {
+      stores().stream().filter(StandbyErasure::hasDeletions).forEach(NewStore::eraseDeleted);
+    }
     groups().own().forEach(it -> staged.raiseCeiling(it, highestOffset, EpochMicros.of(time)));
     staged.flush();
-    flush();
   }
 
   /**

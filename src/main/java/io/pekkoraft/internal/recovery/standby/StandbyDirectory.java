@@ -490,8 +490,8 @@ final class StandbyDirectory implements AutoCloseable {
    * {@link #adopt} and {@link #publish} move the files into place. {@code data} must be at exactly
    * the archive position that the decision specifies.
    */
-  void prepare(StandbyCoordination.Decision decision, StandbyData data) {
-    data.finish(decision.highestOffset(), decision.cluster().time());
+  void prepare(StandbyCoordination.Decision decision, StandbyData data, RepeatedErasures erasures) {
+    data.finish(decision, erasures);
     var copies =
         note.run().isPresent() ? archive : new DirectoryStore(staged.resolve(note.snapshotsIn()));
     onDisk(() -> {

@@ -3,7 +3,9 @@ package io.pekkoraft.internal.ops.erasure;
 import static io.pekkoraft.internal.store.TestEvents.append;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.Unchecked;
 import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
@@ -33,6 +35,7 @@ import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.schema.Keys;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -164,6 +167,53 @@ class ProjectionWaitTest {
     assertThat(obstacleOf(ID)).contains("waits until the rebuild of the view has finished");
     store.group.execute(new ChangeRebuild("v", 1, ChangeRebuild.Step.SWITCH));
     assertThat(obstacleOf(ID)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the status names the view for which an erasure waits, until a forced one follows")
+  void awaitedView() {
+    start(0, CARTS);
+    writeAndSkip(0, ID);
+    delete(ID);
+    var wait = new ProjectionWait(Optional.of(ID), /* isForced= */ false);
+    wait.check(store, () -> {});
+    wait.check(store, () -> {});
+
+    wait.onLaterRequest(new ProjectionWait(Optional.of(ID), /* isForced= */ false));
+    wait.onLaterRequest(new ProjectionWait(Optional.of(OTHER), /* isForced= */ true));
+    assertThat(wait.awaitedView()).contains("v");
+    wait.onLaterRequest(new ProjectionWait(Optional.of(ID), /* isForced= */ true));
+    assertThat(wait.awaitedView()).isEmpty();
+  }
+
+  private ErasureOutcome outcome(String id, String snapshotPlugin) {
+    var config =
+        ConfigFactory.parseMap(
+            Map.of(
+                "pekko.persistence.snapshot-store.plugin",
+                snapshotPlugin,
+                "jdbc.class",
+                "org.example.SnapshotStore"));
+    return ErasureOutcome.read(store, config, Optional.of(id), /* isForced= */ false)
+        .toCompletableFuture()
+        .join();
+  }
+
+  @Test
+  @DisplayName("the outcome names the views with rows that read the entity, and a foreign plugin")
+  void unchecked() {
+    start(0, CARTS, "");
+    commit(0, write(ID, 1));
+    delete(ID);
+    assertThat(outcome(ID, "").unchecked()).isEmpty();
+    assertThat(outcome(ID, "").record().views()).as("it may have had rows").containsExactly("v");
+
+    store.group.execute(TestRows.commit("v", TestRows.put("k", "v")));
+
+    assertThat(outcome(ID, "jdbc").unchecked())
+        .extracting(Unchecked::name)
+        .containsExactly("v", "jdbc");
+    assertThat(outcome("Order|1", "").unchecked()).isEmpty();
   }
 
   @Test

@@ -51,7 +51,8 @@ class TrafficWindowTest {
             List.of(),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(SharedSettings.of(ConfigFactory.defaultReference())));
+            Optional.of(SharedSettings.of(ConfigFactory.defaultReference())),
+            List.of());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

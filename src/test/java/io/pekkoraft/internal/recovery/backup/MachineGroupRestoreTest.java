@@ -263,7 +263,11 @@ class MachineGroupRestoreTest {
     Backups.verifyArchive(archive, progress -> {});
 
     var result =
-        Backups.restoreArchive(archive, Optional.of(afterFirst), target("earlier"), progress -> {});
+        Backups.restoreArchive(
+            archive,
+            Optional.of(afterFirst),
+            target("earlier").withoutGroups(List.of("retired")),
+            progress -> {});
     assertThat(result.machineGroups().get("machine")).isBeforeOrEqualTo(afterFirst);
     assertThat(result.missingMachineGroups()).containsExactly("retired");
     start("earlier", "");
@@ -271,8 +275,11 @@ class MachineGroupRestoreTest {
     assertThat(ticket.count()).isEqualTo(2);
     ticket.assertSupersedes(last);
 
+    var newest = directory.resolve("newest").toString();
+    assertThat(Shell.run("backup", "restore", archive, newest).exits(1).err())
+        .contains("--without-group retired");
     assertThat(
-            Shell.run("backup", "restore", archive, directory.resolve("newest").toString())
+            Shell.run("backup", "restore", archive, newest, "--without-group=retired")
                 .exits(0)
                 .out())
         .contains("The machine group machine is as of", "retired is NOT restored");

@@ -1,0 +1,114 @@
+package io.pekkoraft.internal.recovery.standby;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.core.common.values.RecordJson;
+import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.ArchiveCut;
+import io.pekkoraft.internal.recovery.archive.ArchiveTail;
+import io.pekkoraft.internal.recovery.archive.ErasureRecord;
+import io.pekkoraft.internal.recovery.archive.ErasureRecords;
+import io.pekkoraft.internal.recovery.archive.OperatorNotes;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.NewStore;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.schema.ErasedEntity;
+import io.pekkoraft.internal.store.schema.OfflineErasure;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The erasures that the nodes of a restore or of a forced promotion repeat before they finish. The
+ * replicas must stay identical although the archive may gain a record at any time, so the first
+ * node stores this list among the objects of the {@link StandbyCoordination}.
+ *
+ * @param rewriteAfter for a restore, an upper bound for the newest segment at the time of the last
+ *     recorded erasure. Files that were loaded from an earlier base backup must be rewritten. A
+ *     forced promotion leaves the rewrite to the new cluster, to keep the outage short
+ */
+record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter) {
+  static final RepeatedErasures NONE = new RepeatedErasures(List.of(), Optional.empty());
+
+  /** The nodes of a standby with older data may run a release that repeats no erasures. */
+  private static final int FIRST_FORMAT = 10;
+
+  /** Returns the list on which the nodes have agreed. This method blocks. */
+  static RepeatedErasures agree(
+      RestoreSource source,
+      StandbyCoordination coordination,
+      StandbyCoordination.Decision decision,
+      Standby.Options options) {
+    var cut = decision.state().cut();
+    var isRestore = options.end().isPresent();
+    var isNeeded = isRestore || (!decision.losses().isEmpty() && cut.format() >= FIRST_FORMAT);
+    if (!(source instanceof ArchiveTail) || !isNeeded) {
+      return NONE;
+    }
+    var store = coordination.store();
+    var name = "standby/erasures-" + decision.cluster().id();
+    if (store.size(name).isEmpty()) {
+      var archive = new Archive(source.store());
+      var own = isRestore ? ofRestore(archive, cut, options.target()) : ofPromotion(archive, cut);
+      if (store.create(name, RecordJson.write(own))) {
+        return own;
+      }
+    }
+    return store
+        .get(name)
+        .map(json -> RecordJson.read(json, RepeatedErasures.class))
+        .orElseThrow(() -> store.failure(name, new IOException("it has vanished")));
+  }
+
+  private static RepeatedErasures ofRestore(Archive archive, ArchiveCut cut, RestoreTarget target) {
+    var records = new ErasureRecords(archive);
+    if (records.count() == 0) {
+      return NONE;
+    }
+    var pending = records.after(cut.offset());
+    // Check again, because the former cluster may have erased data during the restore.
+    RestoreCompleteness.requireRepeatable(pending, target);
+    var segment =
+        OperatorNotes.ofErasures(archive)
+            .newest()
+            .filter(_ -> pending.isEmpty())
+            .map(OperatorNotes.Note::segmentAtMost)
+            .orElse(Long.MAX_VALUE);
+    return new RepeatedErasures(entitiesOf(pending), Optional.of(segment));
+  }
+
+  private static RepeatedErasures ofPromotion(Archive archive, ArchiveCut cut) {
+    try {
+      var pending = new ErasureRecords(archive).after(cut.offset());
+      return new RepeatedErasures(entitiesOf(pending), Optional.empty());
+    } catch (BackupException _) {
+      // A failover must work without the archive. The command has warned of erased data.
+      return NONE;
+    }
+  }
+
+  private static List<ErasedEntity> entitiesOf(List<ErasureRecord> records) {
+    return records.stream().flatMap(it -> it.entity().stream()).toList();
+  }
+
+  /** Deletes the entities from one restored database. The changes are durable after a flush. */
+  void applyTo(NewStore store, StandbyCoordination.Decision decision) {
+    var database =
+        new OfflineErasure.Database() {
+          @Override
+          public <T> T read(Function<ReadHandle, T> reader) {
+            return store.read(reader);
+          }
+
+          @Override
+          public void write(Mutations changes) {
+            store.write(changes);
+          }
+        };
+    var restoredTo = decision.state().cut().offset();
+    new OfflineErasure(database, restoredTo, decision.highestOffset(), decision.cluster().time())
+        .repeat(entities);
+  }
+}
