@@ -133,7 +133,7 @@ enum Scenario implements LongFunction<String> {
   SEALED_TYPE(1, new UnitTests("core.common.digest.RoundTripTest#sealedType")),
   CHANGED_ORDER(1, new UnitTests("core.common.digest.RoundTripTest#changedOrder")),
   ROUND_TRIP_SCHEDULE(1, new UnitTests("core.raft.feature.roundtrip.StateRoundTripsTest")),
-  RETAINED_ENTRIES(100, SnapshotScenarios::retainedEntries),
+  JOURNAL_PAGE(1, new UnitTests("core.raft.persistence.PageReaderTest")),
   SNAPSHOT_OVER_CONFLICT(20, SnapshotScenarios::snapshotOverConflict),
   SNAPSHOT_UNDER_LOAD(10, SnapshotScenarios::snapshotUnderLoad),
   CRASHED_FOLLOWER(10, SnapshotScenarios::crashedFollower),

@@ -189,14 +189,13 @@ final class SnapshotMutants {
                         + " {"))
             .withFirstSeed(3),
         mutant(
-                "a leader sends truncated entries from its journal",
-                "§5.3",
-                Scenario.RETAINED_ENTRIES,
-                edit(
-                    "internal/core/raft/persistence/PageReader.java",
-                    "if (slot < entries.size()) {",
-                    "if (false) {"))
-            .withFirstSeed(14),
+            "a leader sends truncated entries from its journal",
+            "§5.3",
+            Scenario.JOURNAL_PAGE,
+            edit(
+                "internal/core/raft/persistence/PageReader.java",
+                "if (slot < entries.size()) {",
+                "if (false) {")),
         mutant(
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",

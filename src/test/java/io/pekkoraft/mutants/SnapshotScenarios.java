@@ -31,15 +31,6 @@ final class SnapshotScenarios {
    * Random faults with short logs, so that a peer that was down or isolated may need a snapshot.
    */
   static void snapshots(long seed) {
-    withShortLogs(seed, 4);
-  }
-
-  /** The same faults, but journals retain enough entries for most followers. */
-  static void retainedEntries(long seed) {
-    withShortLogs(seed, 1000);
-  }
-
-  private static void withShortLogs(long seed, int maxKeepKibibytes) {
     var random = new SplittableRandom(seed);
     var minEntries = 1 + random.nextInt(8);
     simulation(random.nextBoolean() ? 3 : 5, seed)
@@ -53,7 +44,7 @@ final class SnapshotScenarios {
                 .formatted(
                     minEntries,
                     minEntries + random.nextInt(5),
-                    random.nextInt(maxKeepKibibytes),
+                    random.nextInt(4),
                     1 + random.nextInt(4)))
         .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(8), n -> new Mark("c" + n)));
   }
