@@ -146,7 +146,7 @@ class ShardingOutageBenchmark {
             reads.get(round),
             writes.get(round));
         if (fault == Fault.TERM) {
-          victim.awaitExit();
+          cluster.poll(victim::isRunning, isRunning -> !isRunning);
         }
         victim.kill();
         victim.forbidExit();

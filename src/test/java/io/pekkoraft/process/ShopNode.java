@@ -231,6 +231,10 @@ final class ShopNode {
     return code;
   }
 
+  boolean isRunning() {
+    return process != null && process.isAlive();
+  }
+
   void allowExit() {
     onExit = OnExit.IGNORE;
   }
