@@ -45,14 +45,11 @@
     <library.excludes>io/pekkoraft/tool/**,io/pekkoraft/internal/core/raft/wal/ReadOnlyWal*,application.conf,logback.xml,ticket-office*.conf,META-INF/licenses/**</library.excludes>
 
     <pekko.version>1.7.0</pekko.version>
-    <!--
-      The older line, so that the library does not lift an application's. It also runs on the newer one.
-      From 4.1.141 on, Netty's core modules fail with an older native transport, which an application may get from R2DBC, for example.
-    -->
-    <netty.version>4.1.140.Final</netty.version>
+    <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->
+    <netty.version>4.1.142.Final</netty.version>
     <netty-4.2.version>4.2.22.Final</netty-4.2.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <pekko-http.version>1.3.0</pekko-http.version>
+    <pekko-http.version>1.4.2</pekko-http.version>
     <cassandra-driver.version>4.19.4</cassandra-driver.version>
     <pekko-persistence-cassandra.version>1.1.0</pekko-persistence-cassandra.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
@@ -60,7 +57,7 @@
     <postgresql.version>42.7.15</postgresql.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.10</logback.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <picocli.version>4.7.7</picocli.version>

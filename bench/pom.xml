@@ -32,7 +32,7 @@
     <pekko-raft.version>0.4.0</pekko-raft.version>
     <pekko.version>1.7.0</pekko.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <sofajraft.version>1.4.1</sofajraft.version>
     <jgroups-raft.version>1.1.6.Final</jgroups-raft.version>

@@ -236,7 +236,7 @@
         <dependency>
           <groupId>org.apache.pekko</groupId>
           <artifactId>pekko-http_2.13</artifactId>
-          <version>1.3.0</version>
+          <version>1.4.2</version>
         </dependency>
       </dependencies>
       <build>
