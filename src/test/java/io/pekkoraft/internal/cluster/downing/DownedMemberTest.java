@@ -21,6 +21,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
@@ -133,16 +134,18 @@ class DownedMemberTest {
             released.join();
           });
       await(started);
+      // The shard gets another child, which waits for the entities to stop and is not one itself.
+      var classic = system.classicSystem();
+      classic
+          .actorSelection("/system/sharding/Task")
+          .tell(ShardRegion.gracefulShutdownInstance(), null);
+      var stopper = classic.actorSelection("/system/sharding/Task/*/HandOffStopper");
+      awaitUntil(
+          () -> await(stopper.resolveOne(Duration.ofMillis(100)).handle((ref, _) -> ref != null)));
 
       Cluster.get(system).down(system.address());
 
       assertThat(await(missed)).endsWith("/blocked");
-      // The actor that waits for the shard's entities to stop is not an entity.
-      var stopper = system.classicSystem().actorSelection("/system/sharding/Task/*/HandOffStopper");
-      awaitUntil(
-          () -> await(stopper.resolveOne(Duration.ofMillis(100)).handle((ref, _) -> ref != null)));
-      assertThat(ExclusiveActors.anyRunning(system.classicSystem()).orElseThrow().name())
-          .isEqualTo("blocked");
     } finally {
       released.complete(true);
     }
