@@ -30,13 +30,21 @@ final class FromExportCommand extends ImportCommand {
       names = "--accept-edits",
       description =
           "Imports a file in which entities, events or states were edited or removed. Projections"
-              + " are then not imported, so all of them must be rebuilt.")
+              + " are then not imported, so all of them must be rebuilt. Snapshots that cover an"
+              + " edited event are left out.")
   private boolean acceptsEdits;
+
+  @Option(
+      names = "--accept-missing-snapshots",
+      description =
+          "Imports an entity that you have written or edited even if no snapshot includes its"
+              + " deleted events.")
+  private boolean acceptsMissingSnapshots;
 
   @Override
   MigrationSource open() {
     requireUsage(Files.isRegularFile(file), "[" + file + "] is not a file.");
-    return new ExportSource(file, acceptsEdits);
+    return new ExportSource(file, new ExportSource.Accepted(acceptsEdits, acceptsMissingSnapshots));
   }
 
   @Override

@@ -189,15 +189,20 @@ public sealed interface ExportLine {
    * @param json the payload in readable form, which {@code ctl export} adds, where possible, while
    *     it writes the line
    * @param base64 the stored bytes. An export always includes them
+   * @param original the exported bytes of a payload whose {@code json} was edited. The operator
+   *     creates this field by renaming {@code base64}, so that the values that were not edited stay
+   *     exact
    */
   record Value(
       @JsonProperty(required = true) int serializerId,
       String manifest,
       Optional<JsonNode> json,
-      Optional<byte[]> base64) {
+      Optional<byte[]> base64,
+      Optional<byte[]> original) {
     static Value of(Payload payload) {
       var bytes = Optional.of(payload.bytes().toArray());
-      return new Value(payload.serializerId(), payload.manifest(), Optional.empty(), bytes);
+      return new Value(
+          payload.serializerId(), payload.manifest(), Optional.empty(), bytes, Optional.empty());
     }
   }
 

@@ -177,6 +177,7 @@ final class ExportLines {
     private final String qualified;
     private final String namespace;
     private final String id;
+    private long eventDigests;
 
     OfId(String qualified) {
       this.qualified = qualified;
@@ -214,6 +215,8 @@ final class ExportLines {
     private void event(EventRecord event, long offset, long skipped) {
       var tags = event.tags().stream().sorted().toList();
       var values = Stream.concat(Stream.of(event.payload()), event.metadata().stream());
+      var origin = LineOrigin.of(qualified, tags, values);
+      eventDigests += origin.eventDigest(event.sequenceNr());
       add(
           new ExportLine.Event(
               namespace,
@@ -227,7 +230,7 @@ final class ExportLines {
               event.metadata().map(Value::of),
               event.adapterManifest(),
               event.writer(),
-              Optional.of(LineOrigin.of(qualified, tags, values))));
+              Optional.of(origin)));
     }
 
     private void snapshot(SnapshotRecord snapshot) {
@@ -239,7 +242,7 @@ final class ExportLines {
               time(snapshot.timestamp()),
               Value.of(snapshot.payload()),
               snapshot.metadata().map(Value::of),
-              origin()));
+              Optional.of(new LineOrigin(qualified, List.of(), Optional.of(eventDigests)))));
     }
 
     private void state(StateRecord state, long offset) {

@@ -18,8 +18,9 @@ import java.util.zip.CRC32C;
  *
  * @param persistenceId the original persistence id, qualified by its {@code Namespace}, which
  *     separates the ids of one tenant from those of other tenants
- * @param checksum the CRC-32C of the bytes of the payload and the metadata. Only the lines of
- *     events and durable states have a checksum, and version 0.3.0 wrote none
+ * @param checksum for an event or a durable state, the CRC-32C of the bytes of the payload and the
+ *     metadata; version 0.3.0 wrote none. For a snapshot, the sum of {@link #eventDigest} over all
+ *     events of its entity; version 0.4.0 wrote none
  */
 public record LineOrigin(String persistenceId, List<String> tags, Optional<Long> checksum) {
   public LineOrigin(String persistenceId, List<String> tags) {
@@ -35,6 +36,15 @@ public record LineOrigin(String persistenceId, List<String> tags, Optional<Long>
     var checksum = new CRC32C();
     values.forEach(value -> checksum.update(value.bytes().buffer()));
     return new LineOrigin(persistenceId, tags, Optional.of(checksum.getValue()));
+  }
+
+  /**
+   * Returns a checksum that ties the exported bytes of this origin's event to a sequence number.
+   */
+  public long eventDigest(long sequenceNr) {
+    var digest = new CRC32C();
+    digest.update(new RecordOutput().number(sequenceNr).number(checksum.orElse(0L)).toArray());
+    return digest.getValue();
   }
 
   public boolean hasIdAndTagsOf(LineOrigin other) {

@@ -8,6 +8,11 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * Converts JSON that an operator has edited back into the Jackson tree of a stored payload.
@@ -29,14 +34,64 @@ public final class JsonEdit {
    * @param stored the tree of the stored payload, or a missing node if that tree is unknown
    * @param isBinary true if the result will be written as CBOR, which has separate types for bytes
    *     and doubles
+   * @throws IllegalStateException if the edit has rounded a number whose stored value cannot be
+   *     identified, for example because its field was renamed
    */
   public static JsonNode apply(JsonNode stored, JsonNode edited, boolean isBinary) {
+    var result = merge(stored, edited, isBinary);
+    var exact = new TreeSet<BigDecimal>();
+    var byDouble = new HashMap<Double, JsonNode>();
+    numbersIn(stored)
+        .forEach(number -> {
+          exact.add(new BigDecimal(number.asText()));
+          byDouble.put(number.doubleValue(), number);
+        });
+    numbersIn(result)
+        .forEach(number -> {
+          var original = byDouble.get(number.doubleValue());
+          if (original != null
+              && !exact.contains(new BigDecimal(number.asText()))
+              && isSameValue(original, number)) {
+            throw new IllegalStateException(
+                "The edit has moved the number "
+                    + original.asText()
+                    + " and rounded it to "
+                    + number.asText()
+                    + ", as jq 1.6 does. Write all its digits with a text editor.");
+          }
+        });
+    return result;
+  }
+
+  /**
+   * Returns the first number in {@code json} that has the form of a longer number that was rounded
+   * to a double, such as 1152921504606847000 or 0.12345678901234568. Only the stored payload can
+   * show whether it was.
+   */
+  public static Optional<JsonNode> firstPossiblyRounded(JsonNode json) {
+    return numbersIn(json)
+        .filter(number -> {
+          var digits = number.decimalValue().stripTrailingZeros();
+          return Math.abs(number.doubleValue()) >= 0x1p53
+              || digits.scale() > 0 && digits.precision() >= DIGITS_OF_DOUBLE - 1;
+        })
+        .filter(number -> isSameValue(DoubleNode.valueOf(number.doubleValue()), number))
+        .findFirst();
+  }
+
+  private static Stream<JsonNode> numbersIn(JsonNode tree) {
+    return tree.isNumber() && isFinite(tree)
+        ? Stream.of(tree)
+        : StreamSupport.stream(tree.spliterator(), false).flatMap(JsonEdit::numbersIn);
+  }
+
+  private static JsonNode merge(JsonNode stored, JsonNode edited, boolean isBinary) {
     if (edited.isObject()) {
       var result = JsonNodeFactory.instance.objectNode();
       edited
           .fieldNames()
           .forEachRemaining(
-              name -> result.set(name, apply(stored.path(name), edited.get(name), isBinary)));
+              name -> result.set(name, merge(stored.path(name), edited.get(name), isBinary)));
       return result;
     } else if (edited.isArray()) {
       return applyToArray(stored, edited, isBinary);
@@ -51,14 +106,44 @@ public final class JsonEdit {
    * because they may have been inserted, removed or moved.
    */
   private static JsonNode applyToArray(JsonNode stored, JsonNode edited, boolean isBinary) {
+    if (edited.size() != stored.size()) {
+      requireDistinguishable(stored, edited);
+    }
     var result = JsonNodeFactory.instance.arrayNode();
     var next = 0;
     for (var element : edited) {
       var index = indexOf(element, stored, next);
-      result.add(apply(stored.path(index), element, isBinary));
+      result.add(merge(stored.path(index), element, isBinary));
       next = index + 1;
     }
     return result;
+  }
+
+  /**
+   * Fails if a rounded number could stand for several numbers of an array. If one of two
+   * consecutive 64-bit ids is removed, for example, the rounded rest does not show which.
+   */
+  private static void requireDistinguishable(JsonNode stored, JsonNode edited) {
+    var byDouble = new HashMap<Double, TreeSet<BigDecimal>>();
+    numbersIn(stored)
+        .forEach(it ->
+            byDouble
+                .computeIfAbsent(it.doubleValue(), _ -> new TreeSet<>())
+                .add(new BigDecimal(it.asText())));
+    numbersIn(edited)
+        .forEach(number -> {
+          var candidates = byDouble.get(number.doubleValue());
+          if (candidates != null
+              && candidates.size() > 1
+              && !candidates.contains(number.decimalValue())
+              && isSameValue(DoubleNode.valueOf(number.doubleValue()), number)) {
+            throw new IllegalStateException(
+                "The edit has changed the length of an array, and rounded several of its numbers to"
+                    + " "
+                    + number.asText()
+                    + ", as jq 1.6 does. Write all their digits with a text editor.");
+          }
+        });
   }
 
   /**

@@ -52,7 +52,7 @@ public final class PayloadJson {
    * distinguishes binary floating-point numbers from decimals. Returns a missing node if the
    * payload is malformed or too large.
    */
-  static JsonNode readExactly(ObjectMapper mapper, Payload payload) {
+  public static JsonNode readExactly(ObjectMapper mapper, Payload payload) {
     try {
       return isBinary(mapper)
           ? read(

@@ -11,7 +11,6 @@ import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.ScanContext;
-import io.pekkoraft.tool.migration.SourceFindings;
 import io.pekkoraft.tool.migration.SourceRow;
 import java.time.Instant;
 import java.util.List;
@@ -33,18 +32,12 @@ import java.util.stream.Stream;
  * sequence number as unused.
  */
 final class EntityLines {
-  private static final String WITHOUT_SNAPSHOT =
-      "No snapshot in the file includes the deleted events of these ids, so the entities recover"
-          + " without the effect of those events. If an entity had such a snapshot, add it to the"
-          + " file and import again.";
-
   private final ExportLine.Header header;
   private final OffsetAssignment offsets;
 
   private final MissingHistory missing;
   private final DiskTables.Table histories;
-  private final DiskTables.Table withSnapshot;
-  private final SourceFindings findings;
+  private final SnapshotLines snapshots;
   private Optional<String> firstEdited = Optional.empty();
 
   /**
@@ -59,6 +52,7 @@ final class EntityLines {
    *     offset, because the store then derives the offset from that event
    * @param reached the sequence number of the last event that has been read, or {@code deletedTo}
    *     before the first event
+   * @param isExported true if the entity's line has an origin
    */
   private record History(
       String exportedId,
@@ -66,7 +60,9 @@ final class EntityLines {
       EntityItem.Head head,
       long highest,
       long listedAt,
-      long reached) {
+      long reached,
+      boolean isExported,
+      SnapshotLines.Events events) {
     static History decode(byte[] value) {
       var in = new RecordInput(value);
       return new History(
@@ -75,22 +71,27 @@ final class EntityLines {
           (EntityItem.Head) EntityItem.read(in),
           in.number(),
           in.number(),
-          in.number());
+          in.number(),
+          in.flag(),
+          new SnapshotLines.Events(in.number(), in.number()));
     }
 
     byte[] encode() {
       var out = head.write(new RecordOutput().text(exportedId).number(line));
-      return out.number(highest).number(listedAt).number(reached).toArray();
+      out.number(highest).number(listedAt).number(reached).flag(isExported);
+      return out.number(events.digests()).number(events.firstEdited()).toArray();
     }
 
-    History with(ExportLine.Event event) {
+    History with(ExportLine.Event event, boolean hasNewBytes) {
       return new History(
           exportedId,
           line,
           head,
           highest,
           event.offset() == listedAt ? 0 : listedAt,
-          event.sequenceNr());
+          event.sequenceNr(),
+          isExported,
+          events.plus(event.sequenceNr(), event.origin(), hasNewBytes));
     }
   }
 
@@ -98,15 +99,15 @@ final class EntityLines {
       ExportLine.Header header,
       OffsetAssignment offsets,
       MissingHistory missing,
-      ScanContext scan) {
+      ScanContext scan,
+      ExportSource.Accepted accepted) {
 
     this.header = header;
     this.offsets = offsets;
 
     this.missing = missing;
     this.histories = scan.table("histories");
-    this.withSnapshot = scan.table("with-snapshot");
-    this.findings = scan.findings();
+    this.snapshots = new SnapshotLines(offsets, scan, accepted);
   }
 
   void add(ExportLine.Entity line, long number) {
@@ -124,7 +125,14 @@ final class EntityLines {
     var exportedId = line.origin().map(LineOrigin::persistenceId).orElse(id);
     var history =
         new History(
-            exportedId, number, head, line.highestSequenceNr(), line.offset(), line.deletedTo());
+            exportedId,
+            number,
+            head,
+            line.highestSequenceNr(),
+            line.offset(),
+            line.deletedTo(),
+            line.origin().isPresent(),
+            SnapshotLines.Events.NONE);
     histories.put(DiskTables.key(id), history.encode());
     var now = new LineOrigin(id, List.of());
     noteEdit(id, !exportedId.equals(id));
@@ -164,7 +172,6 @@ final class EntityLines {
             + history.reached
             + ". A history must be complete and in order. Declare deleted events by `deletedTo`,"
             + " and unused numbers by `skipped`.");
-    histories.put(DiskTables.key(id), history.with(line).encode());
     var event =
         new EventRecord(
             line.sequenceNr(),
@@ -175,10 +182,17 @@ final class EntityLines {
             line.metadata().map(LinePayloads::of),
             Set.copyOf(line.tags()));
     offsets.add(new SourceRow(id, new EntityItem.Event(event), line.offset()), history.exportedId);
-    var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream());
+    var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream()).toList();
     var stored = Stream.concat(Stream.of(event.payload()), event.metadata().stream());
     var now = LineOrigin.of(id, line.tags(), stored);
-    noteEdit(id, isEdited(line.origin(), now, line.offset(), values));
+    noteEdit(id, isEdited(line.origin(), now, line.offset(), values.stream()));
+    var hasNewBytes =
+        line.origin()
+            .flatMap(LineOrigin::checksum)
+            .map(exported -> !now.checksum().equals(Optional.of(exported)))
+            .orElseGet(
+                () -> line.origin().isEmpty() || values.stream().anyMatch(LinePayloads::isEdited));
+    histories.put(DiskTables.key(id), history.with(line, hasNewBytes).encode());
     line.origin().ifPresent(origin -> missing.inheritMarks(origin, now));
   }
 
@@ -195,10 +209,7 @@ final class EntityLines {
             millis(line.timestamp()),
             LinePayloads.of(line.payload()),
             line.metadata().map(LinePayloads::of));
-    offsets.add(new SourceRow(id, new EntityItem.Snapshot(snapshot), 0), history.exportedId);
-    if (line.sequenceNr() >= history.head.deletedTo()) {
-      withSnapshot.put(DiskTables.key(id), new byte[0]);
-    }
+    snapshots.add(id, history.head, new EntityItem.Snapshot(snapshot), line.origin());
   }
 
   void add(ExportLine.State line) {
@@ -226,7 +237,7 @@ final class EntityLines {
    *
    * <p>An exported line has an origin. It is edited if its id, its tags or its bytes differ from
    * the origin, or if its offset has been removed. It is also edited if a payload has no {@code
-   * base64} value (the stored bytes), because a user who changes a payload's JSON must delete that
+   * base64} value (the stored bytes), because a user who changes a payload's JSON must remove that
    * value.
    *
    * <p>A line without an origin is treated as added by the user. It counts as an edit if it
@@ -251,7 +262,9 @@ final class EntityLines {
         histories
             .get(DiskTables.key(id))
             .map(History::decode)
-            .orElseGet(() -> new History(id, 0, EntityItem.Head.PLAIN, 0, 0, 0));
+            .orElseGet(() ->
+                new History(
+                    id, 0, EntityItem.Head.PLAIN, 0, 0, 0, false, SnapshotLines.Events.NONE));
     CopyFailures.require(
         origin.isEmpty()
             || history.line != 0 && history.exportedId.equals(origin.get().persistenceId()),
@@ -273,18 +286,20 @@ final class EntityLines {
     return millis;
   }
 
-  void finish() {
+  void finish(boolean isFileComplete) {
     histories
         .entries()
         .forEach(entry -> {
           var history = History.decode(entry.value());
           if (history.line != 0) {
-            ExportFile.atLine(history.line, () -> finish(DiskTables.textOf(entry.key()), history));
+            ExportFile.atLine(
+                history.line,
+                () -> finish(DiskTables.textOf(entry.key()), history, isFileComplete));
           }
         });
   }
 
-  private void finish(String id, History history) {
+  private void finish(String id, History history, boolean isFileComplete) {
     CopyFailures.require(
         history.reached == history.highest,
         "The events of "
@@ -294,10 +309,7 @@ final class EntityLines {
             + ", but `highestSequenceNr` is "
             + history.highest
             + ".");
-    if (history.head.deletedTo() > history.head.erasedAt()
-        && withSnapshot.get(DiskTables.key(id)).isEmpty()) {
-      findings.difference(WITHOUT_SNAPSHOT, id);
-    }
+    snapshots.finish(id, history.head, history.events, history.isExported, isFileComplete);
     // Emit the entity's head record (its sequence numbers) only if the store cannot derive it from
     // the events: if something was deleted, if the entity has no events, or if the query for
     // persistence ids lists it at an offset other than that of an event. For most entities, this

@@ -57,7 +57,7 @@ public final class ExportSource implements RowSource {
           + " confirmation.";
 
   private final Path file;
-  private final boolean acceptsEdits;
+  private final Accepted accepted;
 
   private final Map<String, ProjectionLines> projections = new TreeMap<>();
 
@@ -71,9 +71,18 @@ public final class ExportSource implements RowSource {
   private long lastOffset;
   private boolean isEdited;
 
-  public ExportSource(Path file, boolean acceptsEdits) {
+  /**
+   * The consequences that the operator has confirmed.
+   *
+   * @param edits true if the projections, and the snapshots that cover an edit, may be left out
+   * @param missingSnapshots true if an entity that the operator has written or edited may lack a
+   *     snapshot that includes its deleted events
+   */
+  public record Accepted(boolean edits, boolean missingSnapshots) {}
+
+  public ExportSource(Path file, Accepted accepted) {
     this.file = file.toAbsolutePath().normalize();
-    this.acceptsEdits = acceptsEdits;
+    this.accepted = accepted;
   }
 
   @Override
@@ -106,7 +115,7 @@ public final class ExportSource implements RowSource {
               checksum.add(line);
               add(line, number, scan, rows);
             });
-    entities.finish();
+    entities.finish(checksum.matches(end));
     lastOffset = offsets.finish();
     projections.values().forEach(ProjectionLines::finish);
     isEdited = entities.firstEdited().isPresent() || !checksum.matches(end);
@@ -120,9 +129,9 @@ public final class ExportSource implements RowSource {
     entities
         .firstEdited()
         .ifPresentOrElse(
-            id -> findings.ambiguity(acceptsEdits, EDITED, id),
-            () -> findings.ambiguity(acceptsEdits, ofWholeFile, file.toString()));
-    projections.keySet().forEach(name -> findings.ambiguity(acceptsEdits, LEFT_OUT, name));
+            id -> findings.ambiguity(accepted.edits(), EDITED, id),
+            () -> findings.ambiguity(accepted.edits(), ofWholeFile, file.toString()));
+    projections.keySet().forEach(name -> findings.ambiguity(accepted.edits(), LEFT_OUT, name));
   }
 
   private void add(ExportLine line, long number, ScanContext scan, Consumer<SourceRow> rows) {
@@ -167,7 +176,7 @@ public final class ExportSource implements RowSource {
     header = first;
     missing = new MissingHistory(scan);
     offsets = new OffsetAssignment(header.offset(), scan, rows);
-    entities = new EntityLines(header, offsets, missing, scan);
+    entities = new EntityLines(header, offsets, missing, scan, accepted);
   }
 
   private ProjectionLines projection(String name) {

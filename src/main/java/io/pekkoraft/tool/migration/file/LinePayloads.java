@@ -10,6 +10,7 @@ import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.client.JsonEdit;
+import io.pekkoraft.internal.store.client.PayloadJson;
 import io.pekkoraft.tool.migration.CopyFailures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,8 +20,10 @@ import java.io.UncheckedIOException;
  * that file may give the payload as exact bytes ({@code base64}), in an editable form ({@code
  * json}), or in both forms.
  *
- * <p>To edit a payload, the user changes the JSON and deletes the bytes. If a line has both forms
- * and they differ, using the bytes would silently ignore an edit, so the line is rejected.
+ * <p>To edit a payload, the user changes the JSON and renames {@code base64} to {@code original},
+ * from which the unchanged values are then taken (see {@link JsonEdit}). JSON without these bytes
+ * is rejected if it has a number that may have been rounded. If {@code json} differs from {@code
+ * base64}, using either could silently ignore an edit, so the line is rejected too.
  */
 final class LinePayloads {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
@@ -35,8 +38,8 @@ final class LinePayloads {
       var bytes = isEdited(value) ? encode(value, json.get()) : value.base64().orElseThrow();
       CopyFailures.require(
           isEdited(value) || json.isEmpty() || isShownBy(value, bytes, json.get()),
-          "The `json` of a payload differs from its `base64`. Delete the one that is not to be"
-              + " stored.");
+          "The `json` of a payload differs from its `base64`. To store the JSON, rename `base64` to"
+              + " `original`. To store the bytes, delete `json`.");
       return new Payload(value.serializerId(), value.manifest(), Bytes.wrap(bytes));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -56,14 +59,34 @@ final class LinePayloads {
       return RecordOutput.utf8(json.textValue());
     }
     return switch (value.serializerId()) {
-      case ReadablePayload.JACKSON_JSON -> ExportFile.JSON.writeValueAsBytes(json);
-      case ReadablePayload.JACKSON_CBOR, CborValueSerializer.IDENTIFIER ->
-          CBOR.writeValueAsBytes(
-              JsonEdit.apply(MissingNode.getInstance(), json, /* isBinary= */ true));
+      case ReadablePayload.JACKSON_JSON -> edit(ExportFile.JSON, value, json);
+      case ReadablePayload.JACKSON_CBOR, CborValueSerializer.IDENTIFIER -> edit(CBOR, value, json);
       default ->
           throw new IllegalStateException(
               "This payload of serializer " + value.serializerId() + " needs `base64`.");
     };
+  }
+
+  private static byte[] edit(ObjectMapper format, ExportLine.Value value, JsonNode json)
+      throws IOException {
+    JsonNode stored = MissingNode.getInstance();
+    if (value.original().isPresent()) {
+      var bytes = Bytes.wrap(value.original().get());
+      stored =
+          PayloadJson.readExactly(
+              format, new Payload(value.serializerId(), value.manifest(), bytes));
+      CopyFailures.require(
+          !stored.isMissingNode(),
+          "The `original` of a payload can't be read with its serializer.");
+    } else if (JsonEdit.firstPossiblyRounded(json).orElse(null) instanceof JsonNode number) {
+      throw new IllegalStateException(
+          "The number "
+              + number.asText()
+              + " may have been rounded, as jq 1.6 does. To edit an exported payload, rename its"
+              + " `base64` to `original` instead of deleting it. For any other payload, give the"
+              + " bytes in `base64`.");
+    }
+    return format.writeValueAsBytes(JsonEdit.apply(stored, json, /* isBinary= */ format == CBOR));
   }
 
   private static boolean isShownBy(ExportLine.Value value, byte[] bytes, JsonNode json)

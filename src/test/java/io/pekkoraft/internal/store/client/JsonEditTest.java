@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -39,6 +40,29 @@ class JsonEditTest {
 
     assertThat(edit(stored, "[7, 3.5, \"Ag==\"]"))
         .isEqualTo(array().add(7.0).add(new BigDecimal("3.5")).add(new byte[] {2}));
+  }
+
+  @Test
+  @DisplayName("a rounded number keeps its digits in its place, and is rejected in another place")
+  void roundedNumbers() {
+    var stored = JsonNodeFactory.instance.objectNode().put("id", 1152921504606846977L);
+
+    assertThat(edit(stored, "{\"id\": 1152921504606847000}")).isEqualTo(stored);
+    assertThat(edit(stored, "{\"key\": 1152921504606846977}").get("key"))
+        .isEqualTo(stored.get("id"));
+    assertThatThrownBy(() -> edit(stored, "{\"key\": 1152921504606847000}"))
+        .hasMessageContaining("1152921504606846977 and rounded it to 1152921504606847000");
+  }
+
+  @Test
+  @DisplayName("the removal of one of two numbers that round alike needs the exact digits")
+  void ambiguousRemoval() {
+    var stored = array().add(1152921504606846977L).add(1152921504606846978L);
+
+    assertThat(edit(stored, "[1152921504606847000, 1152921504606847000]")).isEqualTo(stored);
+    assertThat(edit(stored, "[1152921504606846978]")).isEqualTo(array().add(1152921504606846978L));
+    assertThatThrownBy(() -> edit(stored, "[1152921504606847000]"))
+        .hasMessageContaining("rounded several");
   }
 
   @Test

@@ -89,7 +89,8 @@ class ExportFileTest {
         PipelineParts.scan(
             new RowRules(new SourceFindings(report::add), false, false, false), scratch);
     var rows = new ArrayList<SourceRow>();
-    new ExportSource(file, acceptsEdits).read(scan, rows::add);
+    new ExportSource(file, new ExportSource.Accepted(acceptsEdits, acceptsEdits))
+        .read(scan, rows::add);
     PipelineParts.requireNoObstacles(scan.findings());
     return rows;
   }
@@ -142,7 +143,7 @@ class ExportFileTest {
   }
 
   @Test
-  @DisplayName("the check lists an id whose deleted events no snapshot includes")
+  @DisplayName("a written entity whose deleted events no snapshot includes needs a confirmation")
   void missingSnapshot() throws IOException {
     var text =
         """
@@ -153,9 +154,11 @@ class ExportFileTest {
         {'type':'snapshot','id':'cut','sequenceNr':3,'payload':{'serializerId':31,'json':1}}
         {'type':'end','count':4}
         """;
+    assertThatThrownBy(() -> read(text, false))
+        .hasMessageEndingWith("--accept-missing-snapshots.\n  cut");
     report.clear();
 
-    read(text, false);
+    read(text, true);
 
     assertThat(report).singleElement().asString().startsWith("cut\tNo snapshot");
   }

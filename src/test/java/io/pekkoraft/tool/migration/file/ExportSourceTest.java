@@ -93,6 +93,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests importing an export file into a new store. The exported store has random data, three event
@@ -556,6 +558,24 @@ class ExportSourceTest {
                 .map(it -> new String(Base64.getDecoder().decode(it.group(1)), UTF_8))
                 .anyMatch(it -> it.contains("@example.org")))
         .count();
+  }
+
+  /** The files are the expected output in the test of each release's exporter. */
+  @ParameterizedTest
+  @ValueSource(strings = {"0.3.0", "0.4.0"})
+  @DisplayName("an export of an earlier release is imported whole")
+  void earlierRelease(String release) throws Exception {
+    var file = release + ".jsonl";
+    Files.copy(Path.of("src/test/resources/exports", file), directory.resolve(file));
+
+    Shell.run(migrate(file, release, 1)).exits(0);
+
+    try (var app = new App(release, 1)) {
+      app.export("again-" + file);
+    }
+    var content =
+        "jq -cS 'select(.type != \"header\") | del(.origin, .payload.json, .metadata.json)' ";
+    bash("diff <(" + content + file + ") <(" + content + "again-" + file + ")");
   }
 
   @Test
