@@ -49,9 +49,17 @@ final class ToJdbcCommand extends MigrateCommand.Copy {
       names = "--projection",
       paramLabel = "NAME",
       description =
-          "Translates only the offsets of these projections. Use this if the other projections read"
-              + " a different journal.")
+          "Confirms that this projection reads the replicated journal, and that its offsets are to"
+              + " be translated.")
   private Set<String> projections = new HashSet<>();
+
+  @Option(
+      names = "--skip-projection",
+      paramLabel = "NAME",
+      description =
+          "Leaves out the view and the offsets that this projection stores in the cluster. For a"
+              + " projection of another journal, leaves its rows in the offset table unchanged.")
+  private Set<String> skipped = new HashSet<>();
 
   @Option(
       names = "--offset",
@@ -67,20 +75,18 @@ final class ToJdbcCommand extends MigrateCommand.Copy {
     try (var database = jdbc.database()) {
       var tables = new JdbcStorage(database, jdbc.tableNames);
       var table = Optional.of(offsetTable).filter(name -> !name.isEmpty());
-      var offsets = new ProjectionOffsets(database, table, projections, otherOffsets);
+      var offsets = new ProjectionOffsets(database, table, projections, skipped, otherOffsets);
       return onNode(
           system -> new RaftStorage(system, tenant), journal -> copy(journal, tables, offsets));
     }
   }
 
   private String copy(RaftStorage journal, JdbcStorage tables, ProjectionOffsets offsets) {
-    var isOneOfSeveral = namespace != null || !journal.otherNamespaces().isEmpty();
-    if (isOneOfSeveral && (namespace == null || !offsetTable.isEmpty() && projections.isEmpty())) {
+    if (namespace == null && !journal.otherNamespaces().isEmpty()) {
       throw new CommandException(
           ExitCode.USAGE,
-          "Copy each namespace into its own tables with --namespace, and name its projections with"
-              + " --projection. Use --namespace '' for the default namespace. Other namespaces in"
-              + " the journal: "
+          "Copy each namespace into its own tables with --namespace. Use --namespace '' for the"
+              + " default namespace. Other namespaces in the journal: "
               + journal.otherNamespaces()
               + ".");
     }

@@ -248,7 +248,7 @@ public final class RaftStorage {
    * make the projection skip the imported events. If this instance covers all namespaces, every
    * projection counts.
    */
-  private boolean isOwn(ProjectionState projection) {
+  public boolean isOwn(ProjectionState projection) {
     var sources = projection.instances().stream().flatMap(it -> it.sources().stream());
     return namespace == ALL
         || !projection.offsets().isEmpty()

@@ -21,6 +21,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -98,8 +99,17 @@ public final class CopyToJdbc {
         .map(PersistenceIds::typeOf)
         .distinct()
         .forEach(this::findOffsetsOfStates);
+    var ofRows = renumberRows();
+    var saved = readBase();
     this.positions = projections.read(source);
-    this.numbers = renumber();
+    // After an earlier run, the offset table has the new numbers.
+    var settledTo =
+        saved.map(base -> ofRows.after(LongStream.of(base)).last()).orElse(ofRows.base());
+    projections.requireDecided(positions, ofRows, settledTo);
+    var held = new ArrayList<>(projections.others());
+    positions.forEach(position -> position.offset().ifPresent(held::add));
+    this.numbers =
+        ofRows.after(saved.map(List::of).orElse(held).stream().mapToLong(Long::longValue));
     passes.forEachId("checking", withIdsOfTarget(), this::requireFits);
   }
 
@@ -110,16 +120,16 @@ public final class CopyToJdbc {
         state -> offsetsOfStates.put(Namespace.local(state.persistenceId()), state.offset()));
   }
 
-  private OffsetRenumbering renumber() {
+  private OffsetRenumbering renumberRows() {
     var stored = LongStream.builder();
     offsetsOfStates.values().forEach(stored::add);
     source.forEachEntry(Feed.Kind.ALL_EVENTS, "", event -> stored.add(event.offset()));
-    var held = new ArrayList<>(projections.others());
-    positions.forEach(position -> position.offset().ifPresent(held::add));
+    return OffsetRenumbering.of(stored.build());
+  }
+
+  private Optional<Long> readBase() {
     try {
-      var saved = savedBase.read().map(Long::valueOf).map(List::of);
-      return OffsetRenumbering.of(
-          stored.build(), saved.orElse(held).stream().mapToLong(Long::longValue));
+      return savedBase.read().map(Long::valueOf);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

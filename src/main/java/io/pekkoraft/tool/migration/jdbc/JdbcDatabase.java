@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -212,6 +213,22 @@ public final class JdbcDatabase implements AutoCloseable {
           return Map.of();
         }
         throw e;
+      }
+    });
+  }
+
+  /** Returns the columns of an existing table that cannot be null, in lower case. */
+  Set<String> mandatoryColumns(String table) {
+    return withConnection(connection -> {
+      try (var statement = connection.createStatement()) {
+        var metadata = statement.executeQuery("SELECT * FROM " + table + " LIMIT 0").getMetaData();
+        var names = new TreeSet<String>();
+        for (var i = 1; i <= metadata.getColumnCount(); i++) {
+          if (metadata.isNullable(i) == ResultSetMetaData.columnNoNulls) {
+            names.add(metadata.getColumnName(i).toLowerCase(Locale.ROOT));
+          }
+        }
+        return names;
       }
     });
   }

@@ -94,8 +94,10 @@ public record JdbcRowSource(
           tables
               .tags()
               .filter(any -> part == Part.EVENTS)
-              .map(
-                  name -> "(SELECT " + hexTags + " FROM " + name + " WHERE event_id = r.ordering)");
+              .map(name ->
+                  JdbcDatabase.sql(
+                      "(SELECT %s FROM %s t WHERE %s)",
+                      hexTags, name, tables.tagKey().condition()));
       tables.database().stream(
           "SELECT r.*, " + tagColumn.orElse("NULL") + " AS hex_tags FROM " + table + " r",
           part == Part.EVENTS ? FETCH_EVENTS : FETCH_OTHERS,

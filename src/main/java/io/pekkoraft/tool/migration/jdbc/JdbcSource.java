@@ -44,8 +44,7 @@ import java.util.function.Consumer;
 public final class JdbcSource implements MigrationSource {
   private static final int FETCH_ROWS = 4096;
   private static final int FETCH_BYTES = 512 << 10;
-  private static final String TAG_HASH = "hashtextextended(tag, event_id)";
-  private static final String NO_TAGS = "(SELECT 0::bigint AS event_id, '' AS tag WHERE false)";
+  private static final String NO_TAGS = "(SELECT '' AS tag WHERE false)";
 
   /**
    * An SQL template that runs a subquery once for each of several ranges of rows. The subquery
@@ -104,6 +103,18 @@ public final class JdbcSource implements MigrationSource {
     return sql("(SELECT *, %s%s FROM %s r)", added, unmarked, tables.get(part));
   }
 
+  /**
+   * Returns the SQL that selects the tags {@code t} of the row {@code r}, as in {@code event_tag t
+   * ON ...}.
+   *
+   * @param keyword {@code ON} or {@code WHERE}
+   */
+  private String tagsOf(Part part, String keyword) {
+    return tags.filter(_ -> part == Part.EVENTS)
+        .map(table -> sql("%s t %s %s", table, keyword, schema.tagKey().condition()))
+        .orElse(sql("%s t %s true", NO_TAGS, keyword));
+  }
+
   @Override
   public String server() {
     return database.server();
@@ -130,8 +141,8 @@ public final class JdbcSource implements MigrationSource {
     if (tags.isPresent() && tables.containsKey(Part.EVENTS)) {
       checkTags(
           sql(
-              "%s JOIN %s ON event_id = ordering AND NOT deleted",
-              tables.get(Part.EVENTS), tags.get()),
+              "(SELECT r.persistence_id, tag FROM %s r JOIN %s AND NOT deleted) tagged",
+              tables.get(Part.EVENTS), tagsOf(Part.EVENTS, "ON")),
           scan);
     }
     if (tables.containsKey(Part.STATE)) {
@@ -214,15 +225,15 @@ public final class JdbcSource implements MigrationSource {
           "SELECT convert_to(persistence_id, 'UTF8'), '%s', max(number), count(*) FILTER (WHERE NOT"
               + " deleted), sum(row_hash), max(bytes) FROM %s r GROUP BY persistence_id";
       var ofTags =
-          "SELECT convert_to(persistence_id, 'UTF8'), 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t"
-              + " ON event_id = ordering GROUP BY persistence_id";
+          "SELECT convert_to(r.persistence_id, 'UTF8'), 'EVENTS', -1, 0, sum(hashtextextended(tag,"
+              + " ordering)), 0 FROM %s r JOIN %s GROUP BY r.persistence_id";
       var sorted =
           "SELECT encode(id, 'hex'), part, high, n, hash, bytes FROM (%s) r(id, part, high, n,"
               + " hash, bytes) ORDER BY length(id), id";
       var query = new StringJoiner(" UNION ALL ");
       tables.keySet().forEach(part -> query.add(sql(ofRows, part, copied(part))));
       if (tables.containsKey(Part.EVENTS)) {
-        query.add(sql(ofTags, TAG_HASH, tables.get(Part.EVENTS), tags.orElse(NO_TAGS)));
+        query.add(sql(ofTags, tables.get(Part.EVENTS), tagsOf(Part.EVENTS, "ON")));
       }
       var sum = new AtomicReference<>(Fingerprint.NONE);
       database.copyOut(
@@ -288,14 +299,13 @@ public final class JdbcSource implements MigrationSource {
       var query =
           """
           SELECT * FROM %s r, LATERAL (
-            SELECT coalesce(array_agg(tag), '{}') AS tags, sum(%s) AS tag_hash FROM %s t WHERE event_id = place) t
+            SELECT coalesce(array_agg(tag), '{}') AS tags, sum(hashtextextended(tag, place)) AS tag_hash FROM %s) t
           WHERE persistence_id = id AND number > low AND number <= high ORDER BY number
           """;
-      var tagTable = tags.filter(any -> part == Part.EVENTS).orElse(NO_TAGS);
       var maxBytes = ranges.stream().mapToLong(range -> range.all().maxBytes()).max().orElse(0);
       var fetchRows = (int) Math.min(FETCH_ROWS, 1 + FETCH_BYTES / (1 + maxBytes));
       stream(
-          sql(query, copied(part), TAG_HASH, tagTable),
+          sql(query, copied(part), tagsOf(part, "WHERE")),
           ranges,
           fetchRows,
           row -> {

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Reads and writes the tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of a
- * {@link CopyToJdbc}. It can also determine in advance which rows the tables would reject, for
+ * Reads and writes the tables of pekko-persistence-jdbc 1.x or 2.0 in PostgreSQL, as the target of
+ * a {@link CopyToJdbc}. It can also determine in advance which rows the tables would reject, for
  * example because a persistence id is longer than its column allows. This class is thread-safe.
  */
 public final class JdbcStorage {
@@ -24,9 +24,14 @@ public final class JdbcStorage {
 
   private static final int EVENTS_PER_PAGE = 100;
 
+  /** The columns of the tag table. Version 1.x of the plugin has only the first two. */
+  private static final List<String> TAG =
+      List.of("event_id", "tag", "persistence_id", "sequence_number");
+
   private final JdbcDatabase database;
   private final Table journal;
   private final Table tags;
+  private final TagKey tagKey;
   private final Table snapshots;
   private final Table states;
 
@@ -79,7 +84,12 @@ public final class JdbcStorage {
     this.database = database;
     CopyFailures.require(!database.isMySql(), "The tables to write must be in PostgreSQL.");
     this.journal = table(names, "event_journal", JdbcRows.EVENT);
-    this.tags = table(names, "event_tag", List.of("event_id", "tag"));
+    var tags = table(names, "event_tag", TAG.subList(0, 2));
+    // Fill the columns of both keys, because the plugin's setting legacy-tag-key selects which it
+    // reads.
+    this.tags =
+        tags.widths.keySet().containsAll(TAG) ? new Table(tags.name, TAG, tags.widths) : tags;
+    this.tagKey = tags.exists() ? TagKey.of(database, tags.name) : TagKey.EVENT_ID;
     this.snapshots = table(names, "snapshot", JdbcRows.SNAPSHOT);
     this.states = table(names, "durable_state", JdbcRows.STATE);
   }
@@ -91,7 +101,7 @@ public final class JdbcStorage {
         widths.isEmpty() || widths.keySet().containsAll(columns),
         "The table "
             + name
-            + " must have the current schema of pekko-persistence-jdbc 1.1, not the legacy"
+            + " must have the current schema of pekko-persistence-jdbc, not the legacy"
             + " schema.");
     return new Table(name.isEmpty() ? defaultName : name, columns, widths);
   }
@@ -153,11 +163,11 @@ public final class JdbcStorage {
   }
 
   private List<SourceRow> eventsAfter(String id, long sequenceNr) {
-    var tagsOfEvent = "ARRAY(SELECT tag FROM " + tags.name + " WHERE event_id = ordering)";
+    var tagsOfEvent = "ARRAY(SELECT tag FROM " + tags.name + " t WHERE " + tagKey.condition() + ")";
     var sql =
         "SELECT *, "
             + (tags.exists() ? tagsOfEvent : "'{}'::text[]")
-            + " AS tags FROM %s WHERE persistence_id = ? AND sequence_number > ? AND NOT deleted"
+            + " AS tags FROM %s r WHERE persistence_id = ? AND sequence_number > ? AND NOT deleted"
             + " ORDER BY sequence_number LIMIT "
             + EVENTS_PER_PAGE;
     return select(
@@ -235,7 +245,9 @@ public final class JdbcStorage {
       var values = JdbcRows.values(id, event.value(), row.offset(), /* isDeleted= */ false);
       return Stream.concat(
           Stream.of(new Insert(journal, values)),
-          event.value().tags().stream().map(tag -> new Insert(tags, List.of(row.offset(), tag))));
+          event.value().tags().stream()
+              .map(tag -> List.<Object>of(row.offset(), tag, id, event.number()))
+              .map(all -> new Insert(tags, all.subList(0, tags.columns.size()))));
     } else if (row.item() instanceof EntityItem.Snapshot snapshot) {
       return Stream.of(new Insert(snapshots, JdbcRows.values(id, snapshot.value())));
     }

@@ -36,12 +36,18 @@ public final class JdbcTables {
           + " 5.1 still return those, but the copy lacks them. Let the projections that use"
           + " those queries catch up, and pass --drop-deleted.";
 
+  private static final String NO_SNAPSHOTS =
+      "Events were deleted, for example those of this id, but the database has no snapshots."
+          + " Snapshots in another store are not copied, so move them into the table first. If the"
+          + " application takes no snapshots, pass --table snapshot= to confirm that.";
+
   private final JdbcDatabase database;
   private final Map<String, String> names;
   private final Map<Part, String> parts = new EnumMap<>(Part.class);
   private final Set<Part> legacyParts = EnumSet.noneOf(Part.class);
   private final List<String> unused = new ArrayList<>();
   private final Optional<String> tags;
+  private final TagKey tagKey;
   private final boolean dropsDeleted;
 
   /**
@@ -76,6 +82,7 @@ public final class JdbcTables {
     find("durable_state", "state_payload")
         .ifPresent(name -> add(Part.STATE, name, JdbcRows.STATE, JdbcRows.STATE));
     this.tags = isLegacy(Part.EVENTS) ? Optional.empty() : find("event_tag", "event_id", "tag");
+    this.tagKey = tags.map(name -> TagKey.of(database, name)).orElse(TagKey.EVENT_ID);
     CopyFailures.require(!parts.isEmpty(), CopyFailures.EMPTY);
   }
 
@@ -171,6 +178,10 @@ public final class JdbcTables {
     return tags;
   }
 
+  TagKey tagKey() {
+    return tagKey;
+  }
+
   boolean isLegacy(Part part) {
     return legacyParts.contains(part);
   }
@@ -195,14 +206,32 @@ public final class JdbcTables {
           sql(query, parts.get(Part.EVENTS)),
           FETCH_IDS,
           row -> findings.ambiguity(dropsDeleted, LOGICALLY_DELETED, row.getString(1)));
+      requireSnapshotsOfDeletedEvents(findings);
     }
-    if (tags.filter(name -> database.columns(name).containsKey("persistence_id")).isPresent()) {
+    if (tagKey == TagKey.EVENT_ID
+        && tags.filter(name -> database.columns(name).containsKey("persistence_id")).isPresent()) {
       CopyFailures.require(
           database
               .value(sql("SELECT count(*) FROM %s WHERE event_id IS NULL", tags.get()))
               .equals("0"),
           "Some rows of the tag table have no event_id. Set each row's event_id to the value of the"
               + " column `ordering` of its event.");
+    }
+  }
+
+  /**
+   * Reports a journal that has deleted events although the database has no snapshots. The
+   * application then probably uses another snapshot store, without which its entities would recover
+   * wrong states.
+   */
+  private void requireSnapshotsOfDeletedEvents(SourceFindings findings) {
+    if (!names.containsKey("snapshot")
+        && !(parts.containsKey(Part.SNAPSHOTS) && hasRows(parts.get(Part.SNAPSHOTS)))) {
+      database
+          .query(
+              sql("SELECT persistence_id FROM %s WHERE deleted LIMIT 1", parts.get(Part.EVENTS)),
+              row -> row.getString(1))
+          .forEach(id -> findings.obstacle(NO_SNAPSHOTS, id));
     }
   }
 

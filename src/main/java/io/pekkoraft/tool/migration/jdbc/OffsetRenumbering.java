@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.migration.jdbc;
 
+import io.pekkoraft.internal.store.Offsets;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 
@@ -29,24 +30,11 @@ record OffsetRenumbering(long base, long[] replaced) {
    */
   private static final long MAX_COUNTED = 1L << 44;
 
-  /**
-   * Computes the renumbering.
-   *
-   * @param stored the offsets of the events and durable states in the source of the copy
-   * @param held the offsets that projections have stored, or the base that an earlier run has
-   *     computed from them. Those below {@link #MAX_COUNTED} count toward {@code base}, because the
-   *     event at a projection's offset may have been deleted. The new numbers could otherwise start
-   *     at or below that offset, and the projection would skip the events that received those
-   *     numbers
-   */
-  static OffsetRenumbering of(LongStream stored, LongStream held) {
+  /** Computes the renumbering from the offsets of the events and durable states in the source. */
+  static OffsetRenumbering of(LongStream stored) {
     var all = stored.toArray();
-    return new OffsetRenumbering(
-        LongStream.concat(LongStream.of(all), held)
-            .filter(OffsetRenumbering::stays)
-            .max()
-            .orElse(0),
-        LongStream.of(all).filter(offset -> !stays(offset)).sorted().toArray());
+    var replaced = LongStream.of(all).filter(offset -> !stays(offset)).sorted().toArray();
+    return new OffsetRenumbering(0, replaced).after(LongStream.of(all));
   }
 
   static boolean stays(long offset) {
@@ -61,6 +49,22 @@ record OffsetRenumbering(long base, long[] replaced) {
   long translate(long offset) {
     var index = Arrays.binarySearch(replaced, offset);
     return stays(offset) ? offset : base + Math.abs(index + 1);
+  }
+
+  /** Returns true if the offset is replaced, and belongs to a stored event or state. */
+  boolean replaces(long offset) {
+    return Arrays.binarySearch(replaced, Offsets.ofWhole(offset)) >= 0;
+  }
+
+  /**
+   * Returns a renumbering whose new numbers start after those of the given offsets that are kept.
+   * This applies to the offsets of projections, because the event at such an offset may have been
+   * deleted. The new numbers could otherwise start at or below that offset, and the projection
+   * would skip the events that received those numbers.
+   */
+  OffsetRenumbering after(LongStream held) {
+    return new OffsetRenumbering(
+        held.filter(OffsetRenumbering::stays).reduce(base, Math::max), replaced);
   }
 
   long last() {

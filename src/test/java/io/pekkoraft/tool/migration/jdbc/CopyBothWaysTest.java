@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Offset;
@@ -44,6 +45,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests migration in both directions with a real PostgreSQL server. Each test copies rows from
@@ -137,7 +140,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
   }
 
   private CopyTotals copyBack() {
-    var offsets = new ProjectionOffsets(database, Optional.empty(), Set.of(), List.of());
+    var offsets = new ProjectionOffsets(database, Optional.empty(), Set.of(), Set.of(), List.of());
     return CopyToJdbc.plan(journal, back, offsets, passes).run();
   }
 
@@ -436,7 +439,11 @@ class CopyBothWaysTest implements PassRunner.Progress {
     var before = postgres.pairs(stored);
     var offsets =
         new ProjectionOffsets(
-            database, Optional.of("offsets"), Set.of("idle", "kafka"), List.of(Long.MAX_VALUE));
+            database,
+            Optional.of("offsets"),
+            Set.of("idle"),
+            Set.of("tenant"),
+            List.of(Long.MAX_VALUE));
     var onlyEvents =
         new JdbcStorage(
             database,
@@ -458,6 +465,119 @@ class CopyBothWaysTest implements PassRunner.Progress {
     assertThat(postgres.pairs("SELECT sequence_number, ordering FROM back.event_journal"))
         .isEqualTo(Map.of("1", "1", "2", "2", "3", "8"));
     assertThat(postgres.pairs(stored)).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName("the way back neither rewrites nor counts an offset that may be of another journal")
+  void foreignOffsets() throws Exception {
+    postgres.execute(events("a", "1, 2"));
+    plan().finish();
+    await(PluginStore.get(system).ask(TestEvents.append(namespace.qualify("a"), 3, 4)));
+    var third = journal.read("a").toList().get(2).offset();
+    postgres.execute(
+        """
+        CREATE TABLE shared (projection_name text, projection_key text, current_offset text, manifest text,
+          mergeable bool, last_updated bigint, PRIMARY KEY (projection_name, projection_key));
+        INSERT INTO shared VALUES ('own', '', '%s', 'SEQ'), ('low', '', '1', 'SEQ'),
+          ('other-database', '', '900000', 'SEQ'), ('other-cluster', '', 1::bigint << 60, 'SEQ')
+        """
+            .formatted(third));
+    var untouched = "SELECT projection_name, xmin FROM shared WHERE projection_name <> 'own'";
+    var before = postgres.pairs(untouched);
+    Function<Set<String>, CopyToJdbc> skipping =
+        names ->
+            CopyToJdbc.plan(
+                journal,
+                back,
+                new ProjectionOffsets(database, Optional.of("shared"), Set.of(), names, List.of()),
+                passes);
+
+    assertThatThrownBy(() -> skipping.apply(Set.of()))
+        .hasMessageContainingAll(
+            "--skip-projection other-database",
+            "--skip-projection other-cluster",
+            CopyFailures.UNCHANGED)
+        .hasMessageNotContainingAny("projection own", "projection low");
+    for (var run = 0; run < 2; run++) {
+      var copy = skipping.apply(Set.of("other-database", "other-cluster"));
+      copy.run();
+      copy.translateOffsets();
+    }
+
+    assertThat(postgres.pairs("SELECT projection_name, current_offset FROM shared"))
+        .containsEntry("own", "3");
+    assertThat(postgres.pairs(untouched)).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName(
+      "deleted events without any snapshot suggest another snapshot store, and are refused")
+  void snapshotsElsewhere() throws Exception {
+    postgres.execute(EVENTS.formatted("a", "n = 2", 1, "2, 3"));
+
+    assertThatThrownBy(this::plan).hasMessageContainingAll("no snapshots", "--table snapshot=");
+    assertThat(plan(Map.of("snapshot", ""), false).finish()).isEqualTo(new CopyTotals(1, 1, 0, 0));
+  }
+
+  /**
+   * The tag table of version 2.0 has the persistence id and the sequence number as its key. The
+   * plugin fills {@code event_id} too, unless {@code legacy-tag-key} is off. During the upgrade
+   * from 1.x, the key is still {@code event_id}, and older rows lack the new columns.
+   */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          persistence_id, sequence_number | ordering, persistence_id, sequence_number
+          persistence_id, sequence_number | NULL, persistence_id, sequence_number
+          event_id                        | ordering, NULL, NULL
+          """)
+  @DisplayName("tags survive both directions with the schema of pekko-persistence-jdbc 2.0")
+  void tagsOfVersion2(String key, String filled) throws Exception {
+    var tags = "INSERT INTO tags2 SELECT %s, '%%s' FROM event_journal WHERE %%s".formatted(filled);
+    for (var schema : List.of("public", "back")) {
+      postgres.execute(
+          """
+          CREATE TABLE %s.tags2 (event_id bigint, persistence_id varchar(255), sequence_number bigint, tag varchar(256),
+            PRIMARY KEY (%s, tag), FOREIGN KEY (persistence_id, sequence_number) REFERENCES %1$s.event_journal ON DELETE CASCADE)
+          """
+              .formatted(schema, key));
+    }
+    try {
+      var names = Map.of("event_tag", "tags2");
+      postgres.execute(
+          events("a", "1, 3") + events("b", "1, 2") + tags.formatted("t", "ordering <> 2"));
+      plan(names, false).copy();
+      postgres.execute(tags.formatted("u", "ordering = 4"));
+      plan(names, false).finish();
+      assertThat(offsets(new Feed(Feed.Kind.EVENTS_BY_TAG, "t")))
+          .isEqualTo(Map.of("1", "a1", "3", "a3", "4", "b1", "5", "b2"));
+      assertThat(offsets(new Feed(Feed.Kind.EVENTS_BY_TAG, "u"))).isEqualTo(Map.of("4", "b1"));
+
+      var target =
+          new JdbcStorage(
+              database,
+              Map.of(
+                  "event_journal",
+                  "back.event_journal",
+                  "event_tag",
+                  "back.tags2",
+                  "snapshot",
+                  "",
+                  "durable_state",
+                  ""));
+      var offsets =
+          new ProjectionOffsets(database, Optional.empty(), Set.of(), Set.of(), List.of());
+      CopyToJdbc.plan(journal, target, offsets, passes).run();
+
+      assertThat(
+              postgres.pairs(
+                  "SELECT event_id || tag, persistence_id || sequence_number FROM back.tags2"))
+          .isEqualTo(Map.of("1t", "a1", "3t", "a3", "4t", "b1", "4u", "b1", "5t", "b2"));
+    } finally {
+      postgres.execute("DROP TABLE tags2, back.tags2");
+    }
   }
 
   @Test

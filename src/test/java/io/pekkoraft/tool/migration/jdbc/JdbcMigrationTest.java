@@ -22,6 +22,7 @@ import io.pekkoraft.internal.store.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.migration.RandomHistories;
 import java.io.IOException;
@@ -227,15 +228,20 @@ class JdbcMigrationTest {
       await(states(raft).upsertObject("s", 1, "between", "t"));
       writeNotes(raft, "ij");
       publishAll(raft, 10);
+      await(RaftStore.get(raft).projections().pause("publish"));
       fillView(raft);
       writeNotes(raft, "klmnop");
       PersistenceSystems.stop(raft);
       emptyTables();
 
       assertThat(migrate("to-jdbc").exits(2).err()).contains("--offset-table");
-      assertThat(migrate("to-jdbc", OFFSET_TABLE).exits(0).out())
-          .contains("[seen, notes] continues at 8, formerly ");
-      migrate("to-jdbc", OFFSET_TABLE).exits(0);
+      assertThat(migrate("to-jdbc", OFFSET_TABLE).exits(1).err())
+          .contains("--skip-projection view", "publish is paused", "Nothing was changed")
+          .doesNotContain("seen");
+      var decided = new String[] {OFFSET_TABLE, "--skip-projection=view", "--projection=publish"};
+      assertThat(migrate("to-jdbc", decided).exits(0).out())
+          .contains("[seen, notes] continues at 8, formerly ", "[view, notes] continues at 3,");
+      migrate("to-jdbc", decided).exits(0);
 
       assertThat(
               postgres.pairs(

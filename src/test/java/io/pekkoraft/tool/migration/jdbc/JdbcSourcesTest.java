@@ -212,12 +212,32 @@ class JdbcSourcesTest {
           """);
       var findings = new SourceFindings(line -> {});
       try (var database = new JdbcDatabase(server.url(), getClass().getClassLoader())) {
-        new JdbcTables(database, Map.of(), /* dropsDeleted= */ false).check(findings);
+        new JdbcTables(database, Map.of("snapshot", ""), /* dropsDeleted= */ false).check(findings);
       }
       assertThatThrownBy(() -> PipelineParts.requireNoObstacles(findings))
           .hasMessageEndingWith("--drop-deleted.\n  logical");
     }
-    assertThat(migrate("--drop-deleted").exits(0).out()).contains("events: 0", "  logical");
+    assertThat(migrate("--drop-deleted", "--table=snapshot=").exits(0).out())
+        .contains("events: 0", "  logical");
+  }
+
+  @Test
+  @DisplayName("MariaDB's tags are found by the key of pekko-persistence-jdbc 2.0")
+  void tagsOfVersion2() throws Exception {
+    mariaDb.jdbcPlugins();
+    mariaDb.execute(
+        EVENT.formatted("a", 1)
+            + EVENT.formatted("a", 2)
+            + """
+            DROP TABLE event_tag;
+            CREATE TABLE event_tag (event_id bigint, persistence_id varchar(255), sequence_number bigint, tag varchar(255),
+              PRIMARY KEY (persistence_id, sequence_number, tag));
+            INSERT INTO event_tag VALUES (NULL, 'a', 2, 'red')
+            """);
+
+    migrate().exits(0);
+
+    assertThat(tagged(systems.start("data", ""), "red")).containsExactly("Sequence(2):x");
   }
 
   @Test
