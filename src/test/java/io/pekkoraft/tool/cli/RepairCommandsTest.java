@@ -309,7 +309,7 @@ class RepairCommandsTest {
     append("deleted-1", Paid.by("bob"));
     var time = " --time " + awaitArchived();
     ctl("delete-entity deleted-1 --yes").exits(0);
-    ctl("erase erased-1 --yes").exits(0);
+    ctl("erase erased-1 --yes --confirm-deleted last").exits(0);
 
     for (var command : List.of("events", "undelete-entity --force --even-if-erased")) {
       assertThat(ctl(command + " erased-1" + time).exits(1).err()).contains("was erased after");
@@ -459,7 +459,8 @@ class RepairCommandsTest {
     ctl("resume last").exits(0);
 
     awaitValue(() -> ctl("rows last --json").out(), it -> it.contains("\"c\""));
-    ctl("erase seen --yes --wait 90").exits(0); // A rebuild would get events that are not swept.
+    // A rebuild would get events that are not swept.
+    ctl("erase seen --yes --wait 90 --confirm-deleted last").exits(0);
     assertThat(ctl("rebuild last --yes").exits(1).err()).contains("were deleted");
   }
 

@@ -108,7 +108,7 @@ record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter
           }
         };
     var restoredTo = decision.state().cut().offset();
-    new OfflineErasure(database, restoredTo, decision.highestOffset(), decision.cluster().time())
-        .repeat(entities);
+    var nowMillis = decision.cluster().time().toEpochMilli();
+    new OfflineErasure(database, restoredTo, decision.highestOffset(), nowMillis).repeat(entities);
   }
 }

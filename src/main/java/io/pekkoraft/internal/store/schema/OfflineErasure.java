@@ -6,11 +6,10 @@ import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -36,20 +35,20 @@ public final class OfflineErasure {
   private final Database database;
   private final long restoredTo;
   private final long floorMicros;
-  private final Instant time;
+  private final long nowMillis;
 
   /**
    * Creates the erasure without accessing the database.
    *
    * @param restoredTo the offset up to which the data was restored
    * @param highestOffset an upper bound for the offsets of the former cluster
-   * @param time the timestamp of the deletions
+   * @param nowMillis the timestamp of the deletions
    */
-  public OfflineErasure(Database database, long restoredTo, long highestOffset, Instant time) {
+  public OfflineErasure(Database database, long restoredTo, long highestOffset, long nowMillis) {
     this.database = database;
     this.restoredTo = restoredTo;
     this.floorMicros = Offsets.microsOf(Math.max(highestOffset, Offsets.IMPORT_LIMIT));
-    this.time = time;
+    this.nowMillis = nowMillis;
   }
 
   /**
@@ -86,7 +85,7 @@ public final class OfflineErasure {
 
   private static Map<String, String> idsByHash(List<ErasedEntity> erasures, ReadHandle handle) {
     var hashes = erasures.stream().map(ErasedEntity::idHash).collect(Collectors.toSet());
-    var ids = new HashMap<String, String>();
+    var ids = new TreeMap<String, String>();
     handle.scan(
         Keys.HEADS,
         Keys.endOf(Keys.HEADS),
@@ -120,8 +119,7 @@ public final class OfflineErasure {
   /** Returns true if keys of deleted data remain. */
   private boolean apply(
       String id, long floor, Function<DeletionRules, RequestDecision<?>> request) {
-    var change =
-        new MutationBuilder(floor, Slices.sliceOf(id), time.toEpochMilli(), MAX_STEP_BYTES);
+    var change = new MutationBuilder(floor, Slices.sliceOf(id), nowMillis, MAX_STEP_BYTES);
     RequestDecision<?> decision =
         database.read(handle ->
             request.apply(

@@ -13,7 +13,6 @@ import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -55,7 +54,7 @@ class OfflineErasureTest {
     }
 
     void repeat(long deletedAt) {
-      new OfflineErasure(this, WriterHandover.lastOffset(group), HIGHEST, Instant.EPOCH)
+      new OfflineErasure(this, WriterHandover.lastOffset(group), HIGHEST, 1)
           .repeat(List.of(new ErasedEntity(ErasedEntity.hashOf(ID), deletedAt, 1001)));
     }
 
