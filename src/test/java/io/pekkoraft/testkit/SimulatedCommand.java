@@ -212,9 +212,8 @@ final class SimulatedCommand<R> {
     }
 
     @Override
-    public boolean create(String name, byte[] content) {
-      requireWritable(name);
-      return request(() -> store.create(name, content));
+    public void putIfAbsent(String name, byte[] content) {
+      change(name, () -> store.putIfAbsent(name, content));
     }
 
     @Override

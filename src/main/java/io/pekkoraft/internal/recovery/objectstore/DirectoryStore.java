@@ -5,13 +5,17 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -26,20 +30,64 @@ import java.util.stream.Stream;
  * durable, so a reader never sees a partial object under that name. Several processes may share the
  * directory.
  */
-public record DirectoryStore(Path root) implements ObjectStore {
+public final class DirectoryStore implements ObjectStore {
   /**
    * The number of bytes after which an upload syncs its file. The amount is small, so that these
    * syncs hardly delay a write-ahead log on the same disk.
    */
   private static final int SYNC_BYTES = 2 << 20;
 
+  /**
+   * The number of files that a listing reads in one call, so that a large folder has enough time.
+   */
+  private static final int PAGE_FILES = 1000;
+
+  private final Path root;
+  private final CallTimeout timeout;
+
+  /** Creates a store on a local disk, whose calls have no timeout; see {@link ObjectStore#at}. */
+  public DirectoryStore(Path root) {
+    this(root, CallTimeout.NONE);
+  }
+
+  DirectoryStore(Path root, CallTimeout timeout) {
+    this.root = root;
+    this.timeout = timeout;
+  }
+
+  public Path root() {
+    return root;
+  }
+
+  private <T> T call(String name, CallTimeout.Call<T> call) {
+    try {
+      return timeout.call(call);
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
+  private void run(String name, CallTimeout.Action action) {
+    try {
+      timeout.run(action);
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
+  private <T> Optional<T> ifExists(String name, CallTimeout.Call<T> call) {
+    try {
+      return Optional.of(timeout.call(call));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
   @Override
   public void prepare() {
-    try {
-      DataDirectory.create(root);
-    } catch (IOException e) {
-      throw failure("", e);
-    }
+    run("", () -> DataDirectory.create(root));
   }
 
   @Override
@@ -48,33 +96,46 @@ public record DirectoryStore(Path root) implements ObjectStore {
   }
 
   @Override
-  public boolean create(String name, byte[] content) {
+  public void putIfAbsent(String name, byte[] content) {
     try (var upload = begin(name, DirectoryStore::publishIfAbsent)) {
       upload.append(Bytes.wrap(content));
       upload.complete();
     }
-    return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
   }
 
+  /**
+   * Creates a hard link, which even on NFS fails if the name exists. A file system without hard
+   * links gets an unconditional write, which {@link #honorsConditionalWrites} detects.
+   */
   private static void publishIfAbsent(Path from, Path to) throws IOException {
     try {
       Files.createLink(to, from);
-    } catch (IOException | UnsupportedOperationException existsOrHasNoLinks) {
-      if (Files.notExists(to)) {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    } catch (FileAlreadyExistsException expected) {
+      // The caller reads the existing object.
+    } catch (IOException | UnsupportedOperationException e) {
+      if (canLink(from)) {
+        throw e;
       }
+      Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     }
+  }
+
+  private static boolean canLink(Path file) throws IOException {
+    Path link;
+    try {
+      link = Files.createLink(file.resolveSibling(UUID.randomUUID() + ".new"), file);
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
+    }
+    Files.delete(link);
+    return true;
   }
 
   @Override
   public OptionalLong size(String name) {
-    try {
-      return OptionalLong.of(Files.size(root.resolve(name)));
-    } catch (NoSuchFileException e) {
-      return OptionalLong.empty();
-    } catch (IOException e) {
-      throw failure(name, e);
-    }
+    return ifExists(name, () -> Files.size(root.resolve(name)))
+        .map(OptionalLong::of)
+        .orElse(OptionalLong.empty());
   }
 
   private interface Publication {
@@ -82,14 +143,14 @@ public record DirectoryStore(Path root) implements ObjectStore {
   }
 
   private Upload begin(String name, Publication publication) {
-    try {
-      if (!Files.isDirectory(root)) {
-        throw new NoSuchFileException(root.toString());
-      }
-      return new UnfinishedFile(name, publication);
-    } catch (IOException e) {
-      throw failure(name, e);
-    }
+    return call(
+        name,
+        () -> {
+          if (!Files.isDirectory(root)) {
+            throw new NoSuchFileException(root.toString());
+          }
+          return new UnfinishedFile(name, publication);
+        });
   }
 
   /** An upload to a file that has a temporary name until it is complete. */
@@ -111,36 +172,40 @@ public record DirectoryStore(Path root) implements ObjectStore {
 
     @Override
     public void append(Bytes piece) {
-      try {
-        for (var buffer = piece.buffer(); buffer.hasRemaining(); ) {
-          unsyncedBytes += channel.write(buffer);
-        }
-        if (unsyncedBytes >= SYNC_BYTES) {
-          channel.force(false);
-          unsyncedBytes = 0;
-        }
-      } catch (IOException e) {
-        throw failure(name, e);
-      }
+      run(
+          name,
+          () -> {
+            for (var buffer = piece.buffer(); buffer.hasRemaining(); ) {
+              unsyncedBytes += channel.write(buffer);
+            }
+            if (unsyncedBytes >= SYNC_BYTES) {
+              channel.force(false);
+              unsyncedBytes = 0;
+            }
+          });
     }
 
     @Override
     public void complete() {
-      try {
-        channel.force(true);
-        channel.close();
-        publication.publish(path, root.resolve(name));
-        Files.deleteIfExists(path);
-        DataDirectory.sync(path.getParent());
-      } catch (IOException e) {
-        throw failure(name, e);
-      }
+      run(
+          name,
+          () -> {
+            channel.force(true);
+            channel.close();
+            publication.publish(path, root.resolve(name));
+            Files.deleteIfExists(path);
+            DataDirectory.sync(path.getParent());
+          });
     }
 
     @Override
     public void close() {
-      try (channel) {
-        Files.deleteIfExists(path);
+      try {
+        timeout.run(() -> {
+          try (channel) {
+            Files.deleteIfExists(path);
+          }
+        });
       } catch (IOException ignored) {
         // Ignore the failure, because no reader uses the temporary file.
       }
@@ -149,31 +214,44 @@ public record DirectoryStore(Path root) implements ObjectStore {
 
   @Override
   public Optional<InputStream> open(String name) {
-    try {
-      return Optional.of(Files.newInputStream(root.resolve(name)));
-    } catch (NoSuchFileException e) {
-      return Optional.empty();
-    } catch (IOException e) {
-      throw failure(name, e);
-    }
+    return ifExists(name, () -> Files.newInputStream(root.resolve(name))).map(timeout::limit);
   }
 
   @Override
   public SortedMap<String, Long> list(String folder) {
     var sizes = new TreeMap<String, Long>();
-    try (var entries = Files.newDirectoryStream(root.resolve(folder))) {
-      for (var entry : entries) {
+    var subfolders = new ArrayList<String>();
+    ifExists(folder, () -> Files.newDirectoryStream(root.resolve(folder)))
+        .ifPresent(stream -> {
+          try {
+            var entries = stream.iterator();
+            for (var hasMore = true; hasMore; ) {
+              hasMore = call(folder, () -> readPage(folder, entries, sizes, subfolders));
+            }
+          } finally {
+            run(folder, stream::close);
+          }
+        });
+    subfolders.forEach(subfolder -> sizes.putAll(list(subfolder)));
+    return sizes;
+  }
+
+  /** Adds the next entries to {@code sizes} and {@code subfolders}, and says if any are left. */
+  private static boolean readPage(
+      String folder, Iterator<Path> entries, SortedMap<String, Long> sizes, List<String> subfolders)
+      throws IOException {
+    try {
+      for (var count = 0; count < PAGE_FILES && entries.hasNext(); count++) {
+        var entry = entries.next();
         if (!Files.isDirectory(entry)) {
           sizes.put(folder + entry.getFileName(), entry.toFile().length());
         } else if (!entry.endsWith("lost+found")) {
-          sizes.putAll(list(folder + entry.getFileName() + "/"));
+          subfolders.add(folder + entry.getFileName() + "/");
         }
       }
-      return sizes;
-    } catch (NoSuchFileException e) {
-      return sizes;
-    } catch (IOException e) {
-      throw failure(folder, e);
+      return entries.hasNext();
+    } catch (DirectoryIteratorException e) {
+      throw new IOException(e);
     }
   }
 
@@ -182,7 +260,9 @@ public record DirectoryStore(Path root) implements ObjectStore {
    * Subdirectories are not searched. Returns false if the directory cannot be read.
    */
   public boolean hasEntry(Predicate<String> name) {
-    return Stream.ofNullable(root.toFile().list()).flatMap(Stream::of).anyMatch(name);
+    return call("", () -> Stream.ofNullable(root.toFile().list()))
+        .flatMap(Stream::of)
+        .anyMatch(name);
   }
 
   /**
@@ -194,6 +274,10 @@ public record DirectoryStore(Path root) implements ObjectStore {
    * current user, because a network file system may map users to other users.
    */
   public Optional<String> ownerUnlessThisUser(String name) {
+    return call(name, () -> otherOwnerOf(name));
+  }
+
+  private Optional<String> otherOwnerOf(String name) {
     try {
       var owner = Files.getOwner(root.resolve(name));
       var probe = Files.createTempFile(root, "owner.", ".new");
@@ -223,7 +307,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
   public void delete(String name) {
     try {
       for (var path = Path.of(name); path != null; path = path.getParent()) {
-        Files.deleteIfExists(root.resolve(path));
+        var file = root.resolve(path);
+        timeout.run(() -> Files.deleteIfExists(file));
       }
     } catch (DirectoryNotEmptyException e) {
       // Stop at the first folder that still has entries, because only empty folders are removed.

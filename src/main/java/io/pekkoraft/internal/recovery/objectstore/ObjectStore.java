@@ -6,11 +6,14 @@ import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.UUID;
 
 /**
  * A location that stores named objects, such as those of backups or of the archive (the continuous
@@ -19,8 +22,19 @@ import java.util.SortedMap;
  *
  * <p>Implementations are thread-safe. The methods block, and report a failure by throwing a {@link
  * BackupException} with the reason {@code FAILED}. {@code toString} returns the location.
+ *
+ * <p>A write that fails may still take effect, even later. A read may miss an object that another
+ * machine has just created, because an NFS client caches the absence of a name for up to a minute.
+ * Only {@link #create} can therefore decide a race.
  */
 public interface ObjectStore extends AutoCloseable {
+  /** The time limit for one request to a store that {@link #at} returns. */
+  Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
+
+  /** Ends a sentence about a location that fails {@link #honorsConditionalWrites}. */
+  String NO_CONDITIONAL_WRITES =
+      "does not honor conditional writes (If-None-Match in S3, hard links in a directory).";
+
   /**
    * Returns the store for a location, without accessing the location.
    *
@@ -33,9 +47,9 @@ public interface ObjectStore extends AutoCloseable {
     if (location.isBlank() || location.matches("(?is)\\W*\\w{2,}:/.*|s3:.*")) {
       var address = S3Address.parse(location);
       OptionalDependency.AWS_S3.requireFor("Archives in S3");
-      return new S3Store(address);
+      return new S3Store(address, REQUEST_TIMEOUT);
     }
-    return new DirectoryStore(Path.of(location));
+    return new DirectoryStore(Path.of(location), CallTimeout.forFiles(REQUEST_TIMEOUT));
   }
 
   /**
@@ -46,10 +60,49 @@ public interface ObjectStore extends AutoCloseable {
 
   /**
    * Creates an object unless it already exists, and returns true if the object then has exactly
-   * this content. On some servers, two concurrent calls with different content can both return
-   * true.
+   * this content. Whatever the result is, the object exists, and this process can read it. Two
+   * concurrent calls with different content can both return true only if the storage does not
+   * {@linkplain #honorsConditionalWrites honor conditional writes}.
    */
-  boolean create(String name, byte[] content);
+  default boolean create(String name, byte[] content) {
+    var stored = get(name); // Look first, in case the storage ignores the condition.
+    for (var attempts = 0; stored.isEmpty(); attempts++) {
+      if (attempts == 5) {
+        throw failure(name, new IOException("it can neither be created nor be read"));
+      }
+      putIfAbsent(name, content);
+      stored = get(name);
+    }
+    return Arrays.equals(stored.get(), content);
+  }
+
+  /**
+   * Sends one conditional write; use {@link #create} instead. The object may still be missing
+   * afterward, because S3 rejects a write that conflicts with a concurrent request.
+   */
+  void putIfAbsent(String name, byte[] content);
+
+  /**
+   * Tests whether the storage rejects a conditional write to an existing object. Some S3-compatible
+   * servers do not, and neither does a file system without hard links.
+   *
+   * @param folder the folder for a temporary object, as in {@link #list}
+   */
+  default boolean honorsConditionalWrites(String folder) {
+    var name = folder + "probe-" + UUID.randomUUID();
+    var first = new byte[] {1};
+    create(name, first);
+    // Write twice, because a rejection for a conflict says nothing about the condition.
+    putIfAbsent(name, new byte[] {2});
+    putIfAbsent(name, new byte[] {2});
+    var stored = get(name).orElseThrow(() -> failure(name, new IOException("it has vanished")));
+    try {
+      delete(name);
+    } catch (BackupException ignored) {
+      // Nothing reads the object, and a bucket's policy may forbid deletions.
+    }
+    return Arrays.equals(stored, first);
+  }
 
   /** Returns the size of an object in bytes, or empty if the object does not exist. */
   OptionalLong size(String name);

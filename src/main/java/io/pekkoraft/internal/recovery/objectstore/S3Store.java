@@ -13,14 +13,16 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
@@ -47,7 +49,13 @@ final class S3Store implements ObjectStore {
    */
   private static final int PART_BYTES = 8 << 20;
 
-  private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(1);
+  /** The limit for one call, in request timeouts. The SDK makes up to four attempts. */
+  private static final int TIMEOUTS_PER_CALL = 5;
+
+  private static final Duration PAUSE_AFTER_CONFLICT = Duration.ofMillis(100);
+
+  /** The key of the metadata that identifies the multipart upload that has created an object. */
+  private static final String UPLOAD_TOKEN = "upload";
 
   private static final int NOT_FOUND = 404;
   private static final int CONFLICT = 409;
@@ -58,9 +66,13 @@ final class S3Store implements ObjectStore {
   private final String bucket;
   private final @Nullable String encryption;
   private final @Nullable String kmsKey;
-  private @Nullable S3Client client;
+  private final Duration requestTimeout;
+  private final CallTimeout timeout;
+  private volatile @Nullable S3Client client;
 
-  S3Store(S3Address address) {
+  S3Store(S3Address address, Duration requestTimeout) {
+    this.requestTimeout = requestTimeout;
+    this.timeout = CallTimeout.forSockets(requestTimeout.multipliedBy(TIMEOUTS_PER_CALL));
     this.address = address;
     this.bucket = address.bucket();
     this.encryption = address.options().get("encryption");
@@ -76,7 +88,9 @@ final class S3Store implements ObjectStore {
       var builder =
           S3Client.builder()
               .httpClientBuilder(UrlConnectionHttpClient.builder())
-              .overrideConfiguration(it -> it.apiCallAttemptTimeout(ATTEMPT_TIMEOUT))
+              .overrideConfiguration(it -> it.apiCallAttemptTimeout(requestTimeout))
+              // With "Expect: 100-continue", the JDK drops the body of an error, and so its code.
+              .serviceConfiguration(it -> it.expectContinueEnabled(false))
               // Use the SDK's newer checksums only where required, because not all servers support
               // them. Each request that uploads content carries an MD5 hash instead.
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -92,8 +106,8 @@ final class S3Store implements ObjectStore {
 
   private <T> T call(String name, Function<String, T> requestForKey) {
     try {
-      return requestForKey.apply(address.prefix() + name);
-    } catch (SdkException | UncheckedIOException e) {
+      return timeout.call(() -> requestForKey.apply(address.prefix() + name));
+    } catch (SdkException | UncheckedIOException | IOException e) {
       throw failure(name, e);
     }
   }
@@ -104,19 +118,20 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public boolean create(String name, byte[] content) {
-    if (size(name).isEmpty()) { // Check first, because some servers ignore If-None-Match.
-      call(name, key -> putIfAbsent(key, partOf(List.of(Bytes.wrap(content)))));
-    }
-    return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
+  public void putIfAbsent(String name, byte[] content) {
+    call(name, key -> putConditionally(key, partOf(List.of(Bytes.wrap(content)))));
   }
 
-  private Object putIfAbsent(String key, Part content) {
+  private Object putConditionally(String key, Part content) {
     try {
       return putWhole(key, content, "*");
     } catch (S3Exception e) {
       return switch (e.statusCode()) {
-        case CONFLICT, PRECONDITION_FAILED -> e;
+        case PRECONDITION_FAILED -> e;
+        case CONFLICT -> {
+          LockSupport.parkNanos(PAUSE_AFTER_CONFLICT.toNanos()); // The caller may retry.
+          yield e;
+        }
         case NOT_IMPLEMENTED -> putWhole(key, content, null);
         default -> throw e;
       };
@@ -142,6 +157,7 @@ final class S3Store implements ObjectStore {
    */
   private final class PartedUpload implements Upload {
     private final String name;
+    private final String token = UUID.randomUUID().toString();
     private final List<CompletedPart> sent = new ArrayList<>();
 
     /** The buffered pieces that will form the next part. */
@@ -172,7 +188,11 @@ final class S3Store implements ObjectStore {
         uploadId =
             client()
                 .createMultipartUpload(it ->
-                    it.bucket(bucket).key(key).serverSideEncryption(encryption).ssekmsKeyId(kmsKey))
+                    it.bucket(bucket)
+                        .key(key)
+                        .metadata(Map.of(UPLOAD_TOKEN, token))
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKey))
                 .uploadId();
       }
       var number = sent.size() + 1;
@@ -195,27 +215,54 @@ final class S3Store implements ObjectStore {
 
     @Override
     public void complete() {
-      call(name, key -> sent.isEmpty() ? putWhole(key, partOf(pieces), null) : completeParts(key));
+      if (sent.isEmpty()) {
+        call(name, key -> putWhole(key, partOf(pieces), null));
+      } else {
+        call(name, this::sendPart);
+        call(name, this::completeParts);
+      }
       uploadId = null;
     }
 
     private Object completeParts(String key) {
-      sendPart(key);
-      return client()
-          .completeMultipartUpload(it ->
-              it.bucket(bucket)
-                  .key(key)
-                  .uploadId(uploadId)
-                  .multipartUpload(all -> all.parts(sent)));
+      try {
+        return client()
+            .completeMultipartUpload(it ->
+                it.bucket(bucket)
+                    .key(key)
+                    .uploadId(uploadId)
+                    .multipartUpload(all -> all.parts(sent)));
+      } catch (SdkException e) {
+        // If a reply is lost, the SDK repeats the request, which may then fail with NoSuchUpload.
+        if (!isStored(key)) {
+          throw e;
+        }
+        return e;
+      }
+    }
+
+    private boolean isStored(String key) {
+      try {
+        var metadata = client().headObject(it -> it.bucket(bucket).key(key)).metadata();
+        // Some servers capitalize the keys of metadata.
+        return metadata.containsValue(token);
+      } catch (SdkException e) {
+        return false;
+      }
     }
 
     @Override
     public void close() {
-      if (uploadId != null) {
+      var id = uploadId;
+      if (id != null) {
         var key = address.prefix() + name;
         try {
-          client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(uploadId));
-        } catch (SdkException | UncheckedIOException | IllegalStateException ignored) {
+          timeout.run(
+              () -> client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(id)));
+        } catch (SdkException
+            | UncheckedIOException
+            | IOException
+            | IllegalStateException ignored) {
           // Ignore the failure. The parts of an unfinished upload stay invisible, and a lifecycle
           // rule of the bucket can delete them.
         }
@@ -271,7 +318,8 @@ final class S3Store implements ObjectStore {
         key -> {
           try {
             var object = client().getObject(it -> it.bucket(bucket).key(key));
-            return Optional.of(requiringLength(object, object.response().contentLength()));
+            return Optional.of(
+                timeout.limit(requiringLength(object, object.response().contentLength())));
           } catch (NoSuchKeyException | NoSuchBucketException e) {
             return Optional.empty();
           }
@@ -288,11 +336,26 @@ final class S3Store implements ObjectStore {
                 client().headObject(it -> it.bucket(bucket).key(key)).contentLength());
           } catch (S3Exception e) {
             if (e.statusCode() != NOT_FOUND) {
-              throw e;
+              throw withErrorCode(e, key);
             }
             return OptionalLong.empty();
           }
         });
+  }
+
+  /**
+   * The reply to a HEAD request has no body, and so lacks the error code, such as {@code
+   * ExpiredToken}. Returns the error of the same request as a GET, if that fails in the same way.
+   */
+  private S3Exception withErrorCode(S3Exception ofHead, String key) {
+    try {
+      if (ofHead.statusCode() / 100 == 4) {
+        client().getObject(it -> it.bucket(bucket).key(key)).abort();
+      }
+      return ofHead;
+    } catch (S3Exception ofGet) {
+      return ofGet.statusCode() == ofHead.statusCode() ? ofGet : ofHead;
+    }
   }
 
   /**
@@ -324,19 +387,20 @@ final class S3Store implements ObjectStore {
 
   @Override
   public SortedMap<String, Long> list(String folder) {
-    return call(
-        folder,
-        key -> {
-          var sizes = new TreeMap<String, Long>();
-          for (var object :
-              client().listObjectsV2Paginator(it -> it.bucket(bucket).prefix(key)).contents()) {
-            // Skip the marker objects that some tools store for folders.
-            if (!object.key().endsWith("/")) {
-              sizes.put(object.key().substring(address.prefix().length()), object.size());
-            }
-          }
-          return sizes;
-        });
+    var sizes = new TreeMap<String, Long>();
+    var pages =
+        call(
+            folder,
+            key -> client().listObjectsV2Paginator(it -> it.bucket(bucket).prefix(key)).iterator());
+    while (pages.hasNext()) {
+      for (var object : call(folder, _ -> pages.next()).contents()) {
+        // Skip the marker objects that some tools store for folders.
+        if (!object.key().endsWith("/")) {
+          sizes.put(object.key().substring(address.prefix().length()), object.size());
+        }
+      }
+    }
+    return sizes;
   }
 
   @Override
@@ -345,9 +409,10 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public synchronized void close() {
-    if (client != null) {
-      client.close();
+  public void close() {
+    var created = client; // Without the monitor, which an abandoned call may hold.
+    if (created != null) {
+      created.close();
     }
   }
 

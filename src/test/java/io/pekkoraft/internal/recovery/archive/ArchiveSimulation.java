@@ -88,6 +88,7 @@ public final class ArchiveSimulation {
     var end = cluster.catchUp().plus(time);
     store.hook = this::interfere;
     store.upload = this::upload;
+    store.ignoresConditions = true;
     while (cluster.now().isBefore(end)) {
       isFaulty = true;
       stepFor(FAULTS);

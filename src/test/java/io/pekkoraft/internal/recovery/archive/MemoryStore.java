@@ -7,11 +7,16 @@ import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -19,8 +24,8 @@ import java.util.regex.Pattern;
 
 /**
  * An in-memory object store that can imitate the faults of real servers, such as incomplete
- * listings and uploads that take effect late. It runs a hook before and after each access, with
- * which a test can inject failures or concurrent actions.
+ * listings, cached absent names, and uploads that take effect late. It runs a hook before and after
+ * each access, with which a test can inject failures or concurrent actions.
  */
 public final class MemoryStore implements ObjectStore {
   /** Replace it to let a mount vanish or return. */
@@ -36,6 +41,20 @@ public final class MemoryStore implements ObjectStore {
 
   /** Gets each upload, and may apply it later, and fail. */
   Consumer<Runnable> upload = Runnable::run;
+
+  /** Whether a conditional write replaces an existing object. */
+  public boolean ignoresConditions;
+
+  /** Says whether a conditional write is rejected with status 409, and has no effect. */
+  BooleanSupplier conflicts = () -> false;
+
+  /**
+   * Identifies the machine that makes the current request. If present, that machine caches the
+   * absence of a name like an NFS client, until it writes that name or {@link #expireCaches}.
+   */
+  Supplier<Optional<?>> cachingClient = Optional::empty;
+
+  private final Map<Object, Set<String>> absentNames = new HashMap<>();
 
   /** Above 0, other threads read too, so nothing may write meanwhile. */
   int readAhead;
@@ -66,28 +85,64 @@ public final class MemoryStore implements ObjectStore {
 
   private void store(String name, ByteArrayOutputStream bytes) {
     uploadedBytes += bytes.size();
-    write(() -> {
-      var former = objects.put(name, bytes.toByteArray());
-      // Only the reports of a standby are ever replaced.
-      if (former != null
-          && !name.startsWith("standby/")
-          && !Arrays.equals(former, bytes.toByteArray())) {
-        throw new AssertionError("The object " + name + " was replaced.");
-      }
-    });
+    write(
+        name,
+        () -> {
+          var former = objects.put(name, bytes.toByteArray());
+          // Only the reports of a standby are ever replaced.
+          if (former != null
+              && !name.startsWith("standby/")
+              && !Arrays.equals(former, bytes.toByteArray())) {
+            throw new AssertionError("The object " + name + " was replaced.");
+          }
+        });
   }
 
-  /** Ignores the condition, so a late upload replaces the generation marker of another node. */
   @Override
-  public boolean create(String name, byte[] content) {
-    if (size(name).isEmpty()) {
-      write(() -> objects.put(name, content));
+  public void putIfAbsent(String name, byte[] content) {
+    if (conflicts.getAsBoolean()) {
+      access(() -> false);
+    } else if (ignoresConditions) {
+      write(name, () -> objects.put(name, content));
+    } else {
+      write(name, () -> objects.putIfAbsent(name, content));
     }
-    return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
   }
 
-  private void write(Runnable change) {
+  /** Lets one machine make the requests of a task, with its own cache of absent names. */
+  <T> T on(String machine, Supplier<T> task) {
+    var before = cachingClient;
+    cachingClient = () -> Optional.of(machine);
+    try {
+      return task.get();
+    } finally {
+      cachingClient = before;
+    }
+  }
+
+  void expireCaches() {
+    absentNames.clear();
+  }
+
+  /** The names that the current client believes to be absent. */
+  private Set<String> cachedAbsent() {
+    return cachingClient
+        .get()
+        .map(client -> absentNames.computeIfAbsent(client, _ -> new HashSet<>()))
+        .orElseGet(HashSet::new);
+  }
+
+  private byte[] lookUp(String name) {
+    var absent = cachedAbsent();
+    if (!objects.containsKey(name)) {
+      absent.add(name);
+    }
+    return absent.contains(name) ? null : objects.get(name);
+  }
+
+  private void write(String name, Runnable change) {
     access(() -> {
+      cachedAbsent().remove(name);
       upload.accept(change);
       return true;
     });
@@ -95,13 +150,13 @@ public final class MemoryStore implements ObjectStore {
 
   @Override
   public OptionalLong size(String name) {
-    var content = access(() -> objects.get(name));
+    var content = access(() -> lookUp(name));
     return content == null ? OptionalLong.empty() : OptionalLong.of(content.length);
   }
 
   @Override
   public Optional<InputStream> open(String name) {
-    var content = Optional.ofNullable(access(() -> objects.get(name)));
+    var content = Optional.ofNullable(access(() -> lookUp(name)));
     content.ifPresent(it -> downloadedBytes += it.length);
     return content.map(ByteArrayInputStream::new);
   }
@@ -125,7 +180,7 @@ public final class MemoryStore implements ObjectStore {
 
   @Override
   public void delete(String name) {
-    var former = access(() -> objects.remove(name));
+    var former = access(() -> lookUp(name) == null ? null : objects.remove(name));
     if (former != null && listsDeleted) {
       stale.put(name, (long) former.length);
     }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.setup.Setup;
 
@@ -80,7 +81,7 @@ public final class SimulatedArchive {
         };
   }
 
-  /** The chosen uploads time out, and reach the server at the end of the fault. */
+  /** The chosen uploads stall until they time out, and reach the server at the end of the fault. */
   public void delayUploadsWhen(BooleanSupplier isDelayed) {
     store.upload =
         upload -> {
@@ -90,6 +91,32 @@ public final class SimulatedArchive {
           }
           upload.run();
         };
+  }
+
+  /** The chosen uploads take effect, but their replies are lost. */
+  public void loseRepliesWhen(BooleanSupplier isLost) {
+    store.upload =
+        upload -> {
+          upload.run();
+          if (isLost.getAsBoolean()) {
+            throw store.failure("", new IOException("connection reset"));
+          }
+        };
+  }
+
+  /** The chosen conditional writes are rejected with status 409, although the name may be free. */
+  public void conflictWhen(BooleanSupplier conflicts) {
+    store.conflicts = conflicts;
+  }
+
+  /** Each client keeps missing the objects that it has looked for in vain, as on NFS. */
+  public void cacheAbsentNames(Supplier<Optional<?>> client) {
+    store.cachingClient = client;
+  }
+
+  /** Lasts for the whole run, because it is a property of the server. */
+  public void ignoreConditionalWrites() {
+    store.ignoresConditions = true;
   }
 
   /** The nodes see an empty directory, and what they write there is lost. */
@@ -118,6 +145,9 @@ public final class SimulatedArchive {
     store.hook = () -> {};
     store.upload = Runnable::run;
     store.isListed = name -> true;
+    store.conflicts = () -> false;
+    store.cachingClient = Optional::empty;
+    store.expireCaches();
     lateUploads.forEach(Runnable::run);
     lateUploads.clear();
     repairs.forEach(Runnable::run);
