@@ -104,24 +104,29 @@ final class StandbyMutants {
             Scenario.PROMOTION,
             edit(
                 "internal/recovery/archive/ArchivedStops.java",
-                "id.startsWith(standby + \".\") && isCandidate(id)",
+                "id.startsWith(standby + \".\")",
                 "true")),
         mutant(
             "a promotion trusts the server's conditional write",
             ONE,
             Scenario.PROMOTION,
-            edit("internal/recovery/archive/ArchivedStops.java", "&& isCandidate(id)", "")),
+            in("Promotion", "if (!archive.store().honorsConditionalWrites(\"\"))", "if (false)")),
         mutant(
             "a command revokes a promotion that another command relies on",
             ONE,
             Scenario.PROMOTION,
             edit(
-                "internal/recovery/archive/ArchivedStops.java", "if (isShared(id))", "if (false)")),
+                "internal/recovery/archive/ArchivedStops.java",
+                "&& decide(nameOf(id, SHARED), NO).equals(NO)",
+                "")),
         mutant(
             "a command removes a fence that a forced command has reported",
             ONE,
             Scenario.PROMOTION,
-            edit("internal/recovery/archive/ArchivedStops.java", "!isShared(id) &&", "")),
+            edit(
+                "internal/recovery/archive/ArchivedStops.java",
+                "!text(nameOf(id, SHARED)).equals(Optional.of(NO))",
+                "true")),
         mutant(
             "a forced promotion does not fence through a corrupt archive",
             ONE,
@@ -158,6 +163,11 @@ final class StandbyMutants {
             ERASED,
             Scenario.STANDBY,
             in("StandbyReplay", "isFinal || applied > segment", "isFinal")),
+        mutant(
+            "a promotion trusts the absence of a later note",
+            ERASED,
+            Scenario.PROMOTION,
+            in("Promotion", "confirmNewest()", "newest()")),
         mutant(
             "a promotion takes a missing note for no erasure",
             ERASED,

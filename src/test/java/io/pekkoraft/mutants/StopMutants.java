@@ -59,10 +59,23 @@ final class StopMutants {
             Scenario.CLOSURE,
             in("DurableWriteGate", "if (!archived.has(stop))", "if (false)")),
         mutant(
-            "a node that resumes does not look for a promotion again",
+            "a node that resumes trusts the absence of a promotion",
             ONE,
             Scenario.CLOSURE,
-            in("ArchivedStops", "stop.number()) && promotion().isEmpty()", "stop.number())")),
+            in("ArchivedStops", "endOrThrow(stop.number());", "")),
+        mutant(
+            "a promotion trusts the absence of `ctl open`",
+            ONE,
+            Scenario.CLOSURE,
+            in(
+                "ArchivedStops",
+                "decide(outcomeOf(end.stop()), recorded).equals(recorded)",
+                "decide(outcomeOf(end.stop()), recorded) != null")),
+        mutant(
+            "a new stop leaves the final segment of the previous one usable",
+            ONE,
+            Scenario.CLOSURE,
+            in("ArchivedStops", "endOrThrow(stop.number() - 1);", "")),
         mutant(
             "the end of a promotion also ends the stop",
             FINAL,
@@ -83,6 +96,6 @@ final class StopMutants {
             "a promotion does not look for a resumed cluster again",
             ONE,
             Scenario.CLOSURE,
-            in("ArchivedStops", "hasWon = isStillTheEnd(end)", "hasWon = true")));
+            in("ArchivedStops", "hasWon = isStillTheEnd(end) &&", "hasWon =")));
   }
 }

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -26,33 +28,28 @@ import java.util.stream.LongStream;
  * <pre>
  *   stops/N            stop N (a {@link CloseAttempt}) has started
  *   stops/N.final      the {@link FinalSegment} of stop N
+ *   stops/N.outcome    "ended", or the ID of the promotion that takes over at that final segment
  *   stops/N.resumed    stop N has been resumed, so its final segment is invalid
  *   stops/N.overridden a closed node has reopened because of archive.final-segment = off
  *   promoted           a standby has taken over; contains the promotion ID (standby ID + random part)
- *   stops/candidate    the ID of the last promotion that has tried to create the object "promoted"
- *   stops/ID.shared    a second `backup promote` command may rely on the promotion with this ID
+ *   stops/ID.shared    "yes" if a second `backup promote` command relies on the promotion with
+ *                      this ID, or "no" if the first command withdraws the promotion
  *   stops/ID.revoked   the promotion with this ID was abandoned
  * </pre>
  *
- * Two {@code backup promote} commands may promote the same standby at the same time. The second
- * command then reuses the first command's promotion, and creates the ".shared" object. Normally, a
- * command revokes its promotion if it finds that the cluster has resumed. It leaves the object
- * {@code promoted} in place if it finds the ".shared" object, because the second command may have
- * succeeded.
+ * Each race is decided by the exclusive creation of one object, because a read may miss an object
+ * that another machine has just created (see {@link ObjectStore}):
+ *
+ * <ul>
+ *   <li>{@code ctl open} and a planned promotion compete for {@code stops/N.outcome}.
+ *   <li>Two standbys compete for {@code promoted}.
+ *   <li>If two commands promote the same standby, the second reuses the first command's promotion.
+ *       The first command withdraws its promotion if it finds that the cluster has resumed. They
+ *       compete for {@code stops/ID.shared}.
+ * </ul>
  *
  * <p>The setting {@code archive.final-segment = off} reopens a closed node that finds no promotion
  * when it starts. An operator uses the setting if the archive is lost.
- *
- * <p>An operator may open a closed cluster at the same moment as its standby is promoted, and the
- * two operations must not both succeed. Some S3-compatible servers ignore {@code If-None-Match}, so
- * the creation of a single object cannot decide the race. Instead, each side writes its own object
- * and then checks for the other side's object, as in Dekker's algorithm. At least one side sees the
- * other and aborts. The checks of the two sides are in {@link #promote} and {@link #hasEnded}.
- *
- * <p>Two standbys may also be promoted at the same moment. They decide that race with the first
- * half of Lamport's fast mutual exclusion algorithm: write {@code stops/candidate}, check that
- * {@code promoted} does not exist, create {@code promoted}, and read {@code stops/candidate} again.
- * At most one standby finds its own ID in both objects. It is possible that neither does.
  *
  * <p>The methods block, and throw a {@link BackupException} on failure.
  */
@@ -63,7 +60,10 @@ public record ArchivedStops(Archive archive) {
   private static final String REVOKED = ".revoked";
   private static final String OVERRIDDEN = ".overridden";
   private static final String SHARED = ".shared";
-  private static final String CANDIDATE = FOLDER + "candidate";
+  private static final String OUTCOME = ".outcome";
+  private static final String ENDED = "ended";
+  private static final String YES = "yes";
+  private static final String NO = "no";
   private static final String PROMOTED = "promoted";
 
   /**
@@ -71,9 +71,8 @@ public record ArchivedStops(Archive archive) {
    * writes, as seen by one standby.
    *
    * @param promotion the ID of the promotion
-   * @param isOwn true if the promotion is this standby's own. False if the promotion belongs to
-   *     another standby. Also false if {@code stops/candidate} does not contain the promotion's ID,
-   *     because a competing standby may then have won the race
+   * @param isOwn true if the promotion is this standby's own, and false if it belongs to another
+   *     standby
    */
   public record Claim(String promotion, boolean isOwn) {}
 
@@ -137,33 +136,15 @@ public record ArchivedStops(Archive archive) {
     }
     var id = newPromotionId(standby);
     var recorded = createPromotion(id);
-    var claim =
-        claimOf(standby).filter(it -> it.isOwn() && recorded.equals(Optional.of(it.promotion())));
-    var hasWon = isStillTheEnd(end);
-    if (!hasWon && claim.equals(Optional.of(new Claim(id, true)))) {
-      revokeUnlessShared(id);
+    if (!claimOf(standby).equals(Optional.of(new Claim(recorded, true)))) {
+      return false;
     }
-    return hasWon && claim.isPresent();
-  }
-
-  /**
-   * Revokes this command's promotion after the final segment has turned out to be invalid, unless a
-   * second command may rely on the promotion. Such a command first creates the ".shared" object,
-   * and then checks whether it can use the promotion. This method uses the opposite order, so at
-   * least one of the two commands notices the other.
-   */
-  private void revokeUnlessShared(String id) {
-    // If the ".shared" object is missing, a second command has yet to check the final segment, and
-    // will find it invalid too.
-    if (isShared(id)) {
-      return;
+    // Look again, because a node of version 0.4.0 reopens without creating the outcome.
+    var hasWon = isStillTheEnd(end) && decide(outcomeOf(end.stop()), recorded).equals(recorded);
+    if (!hasWon && recorded.equals(id) && decide(nameOf(id, SHARED), NO).equals(NO)) {
+      revoke(id);
     }
-    mark(nameOf(id, REVOKED));
-    // A command with --force continues without a final segment, but checks for the ".revoked"
-    // object. If it has missed that object, the former cluster must stay fenced.
-    if (!isShared(id) && promotion().equals(Optional.of(id))) {
-      archive.store().delete(PROMOTED);
-    }
+    return hasWon;
   }
 
   /**
@@ -188,8 +169,7 @@ public record ArchivedStops(Archive archive) {
    * promotion has already been revoked.
    */
   public boolean share(String promotion) {
-    mark(nameOf(promotion, SHARED));
-    return !isRevoked(promotion);
+    return !decide(nameOf(promotion, SHARED), YES).equals(NO) && !isRevoked(promotion);
   }
 
   /** Returns the number of times that {@code ctl open --force} has been run. */
@@ -234,12 +214,13 @@ public record ArchivedStops(Archive archive) {
 
   /**
    * Returns the promotion that is recorded in the archive, and whether it belongs to the given
-   * standby. Returns empty if no promotion is recorded, or if the promotion is marked as revoked.
+   * standby. Returns empty if no promotion is recorded, or if the promotion is revoked or
+   * withdrawn.
    */
   public Optional<Claim> claimOf(String standby) {
     return promotion()
-        .filter(id -> !isRevoked(id))
-        .map(id -> new Claim(id, id.startsWith(standby + ".") && isCandidate(id)));
+        .filter(id -> !isRevoked(id) && !text(nameOf(id, SHARED)).equals(Optional.of(NO)))
+        .map(id -> new Claim(id, id.startsWith(standby + ".")));
   }
 
   /**
@@ -265,32 +246,28 @@ public record ArchivedStops(Archive archive) {
    * Records a promotion unless the archive already has one, and returns the ID of the promotion
    * that the archive then contains. If that is another command's promotion, it is marked as shared.
    */
-  private Optional<String> createPromotion(String id) {
-    if (promotion().isEmpty()) {
-      if (archive.has(CANDIDATE)) {
-        archive.store().delete(CANDIDATE);
-      }
-      archive.store().create(CANDIDATE, id.getBytes(UTF_8));
+  private String createPromotion(String id) {
+    var recorded = decide(PROMOTED, id);
+    if (!recorded.equals(id)) {
+      decide(nameOf(recorded, SHARED), YES);
     }
-    var recorded = promotion();
-    if (recorded.isEmpty()) {
-      var isCreated = archive.store().create(PROMOTED, id.getBytes(UTF_8));
-      recorded = isCreated ? Optional.of(id) : promotion();
-    }
-    recorded.filter(it -> !it.equals(id)).ifPresent(it -> mark(nameOf(it, SHARED)));
     return recorded;
   }
 
-  private boolean isCandidate(String id) {
-    return archive
-        .store()
-        .get(CANDIDATE)
-        .filter(it -> id.equals(new String(it, UTF_8)))
-        .isPresent();
+  /** Creates an object unless it exists, and returns the content of the first creation. */
+  private String decide(String object, String content) {
+    return archive.store().create(object, content.getBytes(UTF_8))
+        ? content
+        : text(object)
+            .orElseThrow(() -> archive.store().failure(object, new IOException("it has vanished")));
   }
 
-  private boolean isShared(String promotion) {
-    return archive.has(nameOf(promotion, SHARED));
+  private Optional<String> text(String object) {
+    return archive.store().get(object).map(content -> new String(content, UTF_8));
+  }
+
+  private static String outcomeOf(long stop) {
+    return FOLDER + stop + OUTCOME;
   }
 
   /**
@@ -307,9 +284,15 @@ public record ArchivedStops(Archive archive) {
   /**
    * Starts a new stop by creating its object. Normally returns empty if another node has started a
    * stop at the same moment.
+   *
+   * <p>The previous stop is {@linkplain #end ended} first, because a promotion may not see the new
+   * stop yet, and the nodes decide only the outcome of the last stop that has closed them.
    */
   Optional<CloseAttempt> begin(List<PeerId> peers) {
     var stop = new CloseAttempt(newest() + 1, UUID.randomUUID().toString(), peers);
+    if (stop.number() > 1) {
+      endOrThrow(stop.number() - 1);
+    }
     var isCreated = archive.store().create(FOLDER + stop.number(), RecordJson.write(stop));
     return isCreated ? Optional.of(stop) : Optional.empty();
   }
@@ -339,7 +322,26 @@ public record ArchivedStops(Archive archive) {
    * declared only after this call.
    */
   void resume(long stop) {
+    end(stop);
     mark(FOLDER + stop + RESUMED);
+  }
+
+  /**
+   * Prevents any promotion at the final segment of a stop, unless a promotion was first.
+   *
+   * @return the ID of the promotion that was first, unless it has been revoked
+   */
+  Optional<String> end(long stop) {
+    return Optional.of(decide(outcomeOf(stop), ENDED))
+        .filter(winner -> !winner.equals(ENDED) && !isRevoked(winner));
+  }
+
+  private void endOrThrow(long stop) {
+    if (end(stop).isPresent()) {
+      throw archive.refused(
+          "shows that a standby was promoted. Stop this cluster's nodes. To give up the standby and"
+              + " its writes instead, stop the standby, and run `pekko-raft ctl open --force`.");
+    }
   }
 
   private boolean hasResumed(long stop) {
@@ -347,15 +349,17 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Returns true if the nodes that this stop has closed may accept writes again.
+   * Returns true if the nodes that this stop has closed may accept writes again. If the result is
+   * true, {@link #promote} can never succeed with the stop's final segment.
    *
-   * <p>If the result is true, {@link #promote} can never succeed with the stop's final segment.
-   * This stop or a later stop was already marked as resumed when this method found no promotion, so
-   * the final segment was invalid. If {@code promote} records a promotion later, it then checks the
-   * final segment again and finds it invalid.
+   * @throws BackupException if a promotion has won that this node cannot see yet
    */
   boolean hasEnded(CloseAttempt stop) {
-    return hasResumedSince(stop.number()) && promotion().isEmpty();
+    if (!hasResumedSince(stop.number()) || promotion().isPresent()) {
+      return false;
+    }
+    endOrThrow(stop.number());
+    return true;
   }
 
   /**
@@ -372,7 +376,7 @@ public record ArchivedStops(Archive archive) {
    * Returns the ID of the promotion that is recorded in the archive, or empty if none is recorded.
    */
   Optional<String> promotion() {
-    return archive.store().get(PROMOTED).map(id -> new String(id, UTF_8));
+    return text(PROMOTED);
   }
 
   /**
@@ -392,7 +396,12 @@ public record ArchivedStops(Archive archive) {
    */
   void abandonPromotions() {
     OperatorNotes.ofReopenings(archive).add();
+    var newest = newest();
+    var winner = newest > 0 ? end(newest) : Optional.<String>empty();
+    // The attempt to create the object reveals it, if this node has cached its absence.
+    winner.ifPresent(id -> decide(PROMOTED, id));
     revokePromotion();
+    winner.ifPresent(id -> mark(nameOf(id, REVOKED)));
   }
 
   /**
@@ -401,9 +410,12 @@ public record ArchivedStops(Archive archive) {
    * promoted} also appears to be missing when the location is not mounted.
    */
   void revokePromotion() {
-    var promotion = promotion();
-    if (promotion.isPresent()) {
-      mark(nameOf(promotion.get(), REVOKED));
+    promotion().ifPresent(this::revoke);
+  }
+
+  private void revoke(String id) {
+    mark(nameOf(id, REVOKED));
+    if (promotion().equals(Optional.of(id))) {
       archive.store().delete(PROMOTED);
     }
   }
@@ -417,9 +429,7 @@ public record ArchivedStops(Archive archive) {
    * not its content.
    */
   private void mark(String object) {
-    if (!archive.has(object)) {
-      archive.store().create(object, "yes".getBytes(UTF_8));
-    }
+    archive.store().create(object, YES.getBytes(UTF_8));
   }
 
   private <T> Optional<T> read(String object, Class<T> type) {

@@ -58,8 +58,8 @@ import org.slf4j.LoggerFactory;
  * that the node can read in its archive.
  *
  * <p>If {@code ctl open} and a planned promotion run at the same time, at most one of them takes
- * effect. Each first writes its own object to the archive, and then looks for the object of the
- * other (see {@link ArchivedStops#hasEnded} and {@link ArchivedStops#promote}).
+ * effect, because both try to create the same object in the archive (see {@link
+ * ArchivedStops#hasEnded} and {@link ArchivedStops#promote}).
  *
  * <p>An open node accepts writes even if the archive is unreachable. Every 30 seconds, it checks in
  * the background whether a standby has been promoted by force, that is, without a final segment.
@@ -233,9 +233,10 @@ public final class DurableWriteGate {
     }
   }
 
-  private static boolean showsPromotion(ArchivedStops archived) {
+  private boolean showsPromotion(ArchivedStops archived) {
     try {
-      return archived.promotion().isPresent();
+      return archived.promotion().isPresent()
+          || mark.stop().filter(archived::has).flatMap(it -> archived.end(it.number())).isPresent();
     } catch (BackupException | UncheckedIOException unreadable) {
       return false; // The setting exists for a lost archive.
     }

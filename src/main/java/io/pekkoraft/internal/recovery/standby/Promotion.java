@@ -58,8 +58,8 @@ import java.util.stream.IntStream;
  * starts in the first state and finds the objects that the earlier command has written.
  *
  * <p>The methods block. They throw an {@link IllegalStateException} if they find that the archive
- * belongs to another cluster, and a {@link BackupException} for other failures. An instance can be
- * used only once.
+ * belongs to another cluster or does not honor conditional writes, and a {@link BackupException}
+ * for other failures. An instance can be used only once.
  */
 public final class Promotion {
   /**
@@ -302,6 +302,12 @@ public final class Promotion {
    */
   private void fence() {
     try {
+      if (!archive.store().honorsConditionalWrites("")) {
+        throw new IllegalStateException(
+            "The standby is not promoted. "
+                + StandbyCoordination.whyNotFenceable(archive)
+                + " To promote nevertheless, stop the former cluster, and add --force.");
+      }
       claim = tryToFenceAtFinalSegment() ? stops.claimOf(plan.id()) : Optional.empty();
     } catch (BackupException e) {
       throw refusal(
@@ -325,7 +331,8 @@ public final class Promotion {
    */
   private void fenceByForce() {
     fenceIfWritable(() -> {
-      if (!tryToFenceAtFinalSegment() && stops.hasArchive()) {
+      var isExclusive = offer.stop().isPresent() && archive.store().honorsConditionalWrites("");
+      if (!(isExclusive && tryToFenceAtFinalSegment()) && stops.hasArchive()) {
         stops.promoteByForce(plan.id());
       }
     });
@@ -369,8 +376,9 @@ public final class Promotion {
     var losses = lossesOf(choice);
     if (isOthers(claim)) {
       losses.add(OTHER_STANDBY);
-    } else if (!isFormerShutOut && offer.stop().isPresent()) {
-      losses.add("The former cluster is closed, but can be opened again, and accept later writes.");
+    } else if (offer.stop().isPresent() && !(isFormerShutOut && offer.stop().equals(fencedAt))) {
+      losses.add(
+          "The former cluster was closed, but may be opened again, and accept later writes.");
     }
     var takeover =
         new ArchivedStops.Takeover(
@@ -403,8 +411,10 @@ public final class Promotion {
    * which makes the nodes remove all deleted data from their files.
    */
   private Optional<Long> lastErasure() {
-    return ifReadable(
-            () -> OperatorNotes.ofErasures(archive).newest().map(OperatorNotes.Note::segmentAtMost))
+    return ifReadable(() ->
+            OperatorNotes.ofErasures(archive)
+                .confirmNewest()
+                .map(OperatorNotes.Note::segmentAtMost))
         .flatMap(note -> note)
         .or(() -> Optional.of(Long.MAX_VALUE));
   }
@@ -488,13 +498,23 @@ public final class Promotion {
           return new Offer(Optional.of(tail.after(stop.get())), stop, losses);
         }
       } catch (BackupException e) {
-        losses.add(e.getMessage());
+        losses.add(problemOf(e));
       }
       return new Offer(Optional.of(tail.newest()), Optional.empty(), losses);
     } catch (BackupException e) {
-      losses.add(e.getMessage());
+      losses.add(problemOf(e));
       return new Offer(Optional.empty(), Optional.empty(), losses.stream().distinct().toList());
     }
+  }
+
+  /**
+   * Returns what is wrong with the archive. The {@link RestoreSource} wraps that problem in advice
+   * for a restore that has failed, such as "Nothing was changed", which is false for a promotion.
+   */
+  private static String problemOf(BackupException error) {
+    return error.getCause() instanceof BackupException problem
+        ? problemOf(problem)
+        : error.getMessage();
   }
 
   /**
@@ -521,7 +541,7 @@ public final class Promotion {
       if (e.reason() != BackupException.Reason.DAMAGED) {
         throw e;
       }
-      losses.add(e.getMessage());
+      losses.add(problemOf(e));
       return Optional.empty();
     }
   }

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -202,8 +201,8 @@ public record StandbyCoordination(ObjectStore store) {
       } else if (stop.isEmpty()) {
         warnings.add(
             "If the former cluster still runs, two clusters accept writes until it finds this"
-                + " promotion in the archive. That takes up to 30 s, and does not happen while it"
-                + " can't reach the archive. Stop its nodes.");
+                + " promotion in the archive. That takes up to 30 s (90 s on NFS), and does not"
+                + " happen while it can't reach the archive. Stop its nodes.");
       }
       if (!losses.isEmpty()) {
         warnings.add(
@@ -240,6 +239,46 @@ public record StandbyCoordination(ObjectStore store) {
   Plan propose(Plan plan) {
     store.prepare();
     return createOrRead(PLAN, plan, Plan.class);
+  }
+
+  /**
+   * Rejects a location at which two nodes or commands could both believe that they were first.
+   *
+   * @throws IllegalStateException if the location does not honor conditional writes
+   */
+  void requireConditionalWrites() {
+    if (!store.honorsConditionalWrites(FOLDER)) {
+      throw new IllegalStateException(
+          "The nodes can't coordinate through ["
+              + store
+              + "], because it "
+              + ObjectStore.NO_CONDITIONAL_WRITES
+              + " Give all commands a location that does, with --coordination.");
+    }
+  }
+
+  /**
+   * Rejects a standby of an archive that can't decide between a promotion and {@code ctl open}. The
+   * nodes may have read-only access to the archive, so the {@link Promotion} checks again.
+   *
+   * @throws IllegalStateException if the archive does not honor conditional writes
+   */
+  static void requireFenceable(Archive archive) {
+    try {
+      if (!archive.store().honorsConditionalWrites("")) {
+        throw new IllegalStateException(whyNotFenceable(archive));
+      }
+    } catch (BackupException readOnly) {
+      // Leave the check to the promotion.
+    }
+  }
+
+  static String whyNotFenceable(Archive archive) {
+    return "With the archive in ["
+        + archive.store()
+        + "], two clusters could accept writes after a failover, because that location "
+        + ObjectStore.NO_CONDITIONAL_WRITES
+        + " For a standby, set the cluster's pekko-raft.archive.location to a location that does.";
   }
 
   IllegalStateException inUse(String how) {
@@ -296,31 +335,16 @@ public record StandbyCoordination(ObjectStore store) {
   /** Returns the nodes that have registered with {@link #announce}, sorted by name. */
   List<NewCluster.Directory> nodes(Plan plan) {
     return nodesByNumber(plan).values().stream()
-        .distinct()
         .sorted(Comparator.comparing(Node::name))
         .map(Node::asDirectory)
         .toList();
   }
 
-  /**
-   * Returns the node that holds each number.
-   *
-   * <p>On an S3 server without conditional writes, a request that creates {@code node-N} can time
-   * out, arrive late, and overwrite the object that another node has created in the meantime. The
-   * sender of that request may have taken another number by then, and then appears under two
-   * numbers. The objects {@code report-N}, once they exist, show which node really uses each of the
-   * two numbers.
-   */
   private Map<Integer, Node> nodesByNumber(Plan plan) {
     var nodes = new TreeMap<Integer, Node>();
     for (var number : IntStream.rangeClosed(1, plan.nodes()).toArray()) {
       read("node-" + number, Node.class).ifPresent(node -> nodes.put(number, node));
     }
-    var announced = List.copyOf(nodes.values());
-    nodes.replaceAll((number, node) ->
-        Collections.frequency(announced, node) == 1
-            ? node
-            : read("report-" + number, StandbyReport.class).map(StandbyReport::node).orElse(node));
     return nodes;
   }
 

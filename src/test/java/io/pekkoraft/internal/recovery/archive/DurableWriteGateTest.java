@@ -21,6 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a cluster and its promoted standby never both accept writes once a final segment has
@@ -269,6 +271,97 @@ class DurableWriteGateTest {
     node.restart(store);
 
     assertThat(node.isOpen()).isFalse();
+  }
+
+  /** Checks the archive from a machine that caches absent names, like an NFS client. */
+  private boolean isOpenOnNfs() {
+    return store.on("node", node::isOpenAfterCheck);
+  }
+
+  private void onNodeWithNfs(Runnable command) {
+    store.on(
+        "node",
+        () -> {
+          command.run();
+          return true;
+        });
+  }
+
+  @Test
+  @DisplayName("`ctl open` fails after a promotion, although the node does not see `promoted` yet")
+  void openMissesPromotion() {
+    var end = close();
+    assertThat(isOpenOnNfs()).isFalse();
+    assertThat(stops.promote(end, "standby")).isTrue();
+
+    onNodeWithNfs(() -> stops.resume(end.stop()));
+
+    assertThat(isOpenOnNfs()).isFalse();
+    assertThat(node.gate.refusal().orElseThrow()).contains("a standby was promoted");
+    node.restart(Optional.of(store), false);
+    assertThat(isOpenOnNfs()).as("with final-segment = off").isFalse();
+  }
+
+  @Test
+  @DisplayName("`ctl open --force` revokes a promotion that the node does not see yet")
+  void forcedOpenMissesPromotion() {
+    var end = close();
+    assertThat(isOpenOnNfs()).isFalse();
+    assertThat(stops.promote(end, "standby")).isTrue();
+
+    onNodeWithNfs(() -> stops.resume(end.stop()));
+    onNodeWithNfs(stops::abandonPromotions);
+
+    assertThat(isOpenOnNfs()).isTrue();
+    assertThat(stops.promotion()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName("a promotion fails after `ctl open`, although it sees neither that nor a later stop")
+  void promotionMissesOpen(boolean isClosedTwice) {
+    var end = close();
+    assertThat(store.on("standby", stops::finalSegment)).contains(end);
+    stops.resume((isClosedTwice ? close() : end).stop());
+    assertThat(node.isOpenAfterCheck()).isTrue();
+
+    assertThat(store.on("standby", () -> stops.promote(end, "standby"))).isFalse();
+
+    assertThat(node.isOpenAfterCheck()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a promotion fails after a node of 0.4.0 has reopened, which creates no outcome")
+  void reopenedBy040() {
+    var overlaps = true;
+    for (var access = 1; overlaps; access++) {
+      var world = new DurableWriteGateTest();
+      var end = world.close();
+      var isPromoted = new AtomicBoolean();
+      var hasOpened = new AtomicBoolean();
+      Runnable open =
+          () -> {
+            world.store.put("stops/1.resumed", new byte[0]);
+            hasOpened.set(world.stops.promotion().isEmpty());
+          };
+
+      overlaps =
+          world.interleave(access, () -> isPromoted.set(world.stops.promote(end, "standby")), open);
+
+      assertThat(hasOpened.get() && isPromoted.get()).as("both, at access %d", access).isFalse();
+    }
+  }
+
+  @Test
+  @DisplayName("a mark is written even if the server first answers with a conflict")
+  void conflictingMark() {
+    var end = close();
+    var writes = new AtomicInteger();
+    store.conflicts = () -> writes.incrementAndGet() % 2 == 1;
+
+    stops.resume(end.stop());
+
+    assertThat(node.isOpenAfterCheck()).isTrue();
   }
 
   /** Installs the files that version 0.3.0 has written when all nodes shut down. */

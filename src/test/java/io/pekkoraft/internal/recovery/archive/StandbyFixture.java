@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.recovery.standby.Promotion;
 import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
@@ -46,6 +47,7 @@ abstract class StandbyFixture extends ArchiveFixture {
   UnaryOperator<RestoreTarget> shape = target -> target;
   Optional<RestorePoint> end = Optional.empty();
   Archive archive = cluster.archive;
+  Optional<ObjectStore> coordinationStore = Optional.empty();
   private int entities;
 
   final SystemClock clock =
@@ -186,7 +188,8 @@ abstract class StandbyFixture extends ArchiveFixture {
   }
 
   StandbyCoordination coordination() {
-    return new StandbyCoordination(new DirectoryStore(directory.resolve("coordination")));
+    return new StandbyCoordination(
+        coordinationStore.orElse(new DirectoryStore(directory.resolve("coordination"))));
   }
 
   /** Starts n1, n2 and so on, in the zones a, b, c, a and so on, and lets them catch up. */
