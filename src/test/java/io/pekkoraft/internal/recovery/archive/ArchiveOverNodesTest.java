@@ -151,6 +151,7 @@ class ArchiveOverNodesTest {
         }
         assertThat(store.create("claim", new byte[] {1})).isTrue();
         assertThat(store.create("claim", new byte[] {2})).isFalse();
+        assertThat(store.honorsConditionalWrites("")).isTrue();
         assertThat(store.size("claim")).hasValue(1);
         assertThat(store.size("none")).isEmpty();
         store.delete("a/0");
@@ -354,10 +355,8 @@ class ArchiveOverNodesTest {
     var steps = new ArrayList<Long>();
     Backups.restoreArchive(location, Optional.empty(), target, step -> steps.add(step.bytes()));
     assertThat(steps.get(0)).isGreaterThanOrEqualTo(reached.get());
-    var latest = systems.start("latest", archiving());
+    var latest = systems.start("latest", PATIENT);
     assertThat(eventsAfter(Offset.noOffset(), latest)).isEqualTo(order);
-    awaitValue(
-        () -> status(latest).problem().orElse(""), it -> it.contains("belongs to another cluster"));
     PersistenceSystems.stop(latest);
 
     var random = new Random();

@@ -12,6 +12,7 @@ import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,7 +120,12 @@ class OrderlyStopTest {
     for (var name : NODES) {
       nodes.kill(name);
     }
-    start("standby"); // The operator has forgotten to change the archive's location.
+    // Without its marks, the new cluster starts with the former location, like any other cluster.
+    for (var name : NODES) {
+      Files.delete(
+          directory.resolve("standby/" + name + "/" + RestoredLocationCheck.RESTORED_FROM));
+    }
+    start("standby");
     write(5);
     assertThat(ctl("open --force").exits(1).err()).contains("was closed by another cluster");
     assertThat(stops.promotion()).as("what keeps the former cluster closed").isPresent();
@@ -128,6 +134,7 @@ class OrderlyStopTest {
     for (var name : NODES) {
       nodes.kill(name);
     }
+    nodes.configure("pekko-raft.archive.location = off");
     start("restored");
     write(3);
   }
