@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -93,6 +94,9 @@ public final class ArchiveScenarios {
   private void strikeAtRandom(int rounds) {
     var faults =
         hosts.faults().someOf(Fault.ALL.stream().filter(it -> !it.changesClock()).toList());
+    if (hosts.random().nextBoolean()) {
+      archive.ignoreConditionalWrites();
+    }
     for (var i = 0; i < rounds; i++) {
       disturbLocation();
       writeFor(hosts.upTo(Duration.ofSeconds(2)));
@@ -106,13 +110,16 @@ public final class ArchiveScenarios {
 
   private void disturbLocation() {
     var random = hosts.random();
-    switch (random.nextInt(7)) {
+    switch (random.nextInt(10)) {
       case 0 -> archive.failWhen(() -> true);
       case 1 -> archive.failWhen(() -> random.nextInt(30) == 0);
       case 2 -> archive.failWhen(() -> random.nextInt(60) == 0 && cutPowerOfCaller());
       case 3 -> archive.delayUploadsWhen(() -> random.nextInt(3) == 0);
       case 4 -> archive.unmount();
       case 5 -> archive.spoilListings();
+      case 6 -> archive.loseRepliesWhen(() -> random.nextInt(3) == 0);
+      case 7 -> archive.conflictWhen(() -> random.nextInt(3) > 0);
+      case 8 -> archive.cacheAbsentNames(() -> Optional.ofNullable(World.currentNode()));
       default -> {}
     }
   }

@@ -492,6 +492,9 @@ public final class DisasterChaos {
     FAILING_REQUESTS,
     SLOW,
     LATE_UPLOADS,
+    LOST_REPLIES,
+    CONFLICTS,
+    CACHED_ABSENT_NAMES,
     READ_ONLY,
     NOT_MOUNTED,
     WRONG_LISTINGS,
@@ -507,6 +510,9 @@ public final class DisasterChaos {
       case FAILING_REQUESTS -> archive.failWhen(() -> random.nextInt(50) == 0);
       case SLOW -> cluster.slowArchiveDown(Duration.ofMillis(400));
       case LATE_UPLOADS -> archive.delayUploadsWhen(() -> random.nextInt(4) == 0);
+      case LOST_REPLIES -> archive.loseRepliesWhen(() -> random.nextInt(4) == 0);
+      case CONFLICTS -> archive.conflictWhen(() -> random.nextInt(3) == 0);
+      case CACHED_ABSENT_NAMES -> cluster.cacheAbsentNames();
       case READ_ONLY -> cluster.makeArchiveReadOnly();
       case NOT_MOUNTED -> archive.unmount();
       case WRONG_LISTINGS -> archive.spoilListings();

@@ -383,6 +383,11 @@ final class DisasterCluster {
     archiveLatency = maxLatency;
   }
 
+  /** Each process, also each command, caches the absence of names until {@link #healArchive}. */
+  void cacheAbsentNames() {
+    archive.cacheAbsentNames(() -> Optional.ofNullable(World.currentNode()));
+  }
+
   /** The command line may only read the archive. The hosts still write to it. */
   void makeArchiveReadOnly() {
     isArchiveReadOnly = true;
