@@ -211,9 +211,10 @@ class RaftProjectionTest extends ProjectionFixture {
   @CsvSource({
     "group.id, g, false, auto.offset.reset",
     "auto.offset.reset, latest, false, auto.offset.reset",
-    "auto.offset.reset, earliest, true, enable.auto.commit"
+    "auto.offset.reset, earliest, true, enable.auto.commit",
+    "auto.offset.reset, earliest, false, read_committed"
   })
-  @DisplayName("a Kafka consumer that would skip records is refused, also inside another provider")
+  @DisplayName("a Kafka consumer with an unsafe setting is refused, also inside another provider")
   void kafkaSettings(String key, String value, String commits, String wrong) throws Exception {
     var kafka =
         new Fixed("record") {
@@ -227,7 +228,7 @@ class RaftProjectionTest extends ProjectionFixture {
 
     spawn(RaftProjection.atLeastOnce(id, wrapper, this::recording));
 
-    assertThat(awaitFailure()).contains("would skip records", wrong);
+    assertThat(awaitFailure()).contains("This Kafka consumer would", wrong);
     assertThat(seen).isEmpty();
   }
 

@@ -32,7 +32,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -43,6 +45,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.Sequence;
@@ -51,6 +54,7 @@ import org.apache.pekko.projection.HandlerRecoveryStrategy;
 import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.javadsl.Handler;
 import org.apache.pekko.projection.javadsl.SourceProvider;
 import org.apache.pekko.projection.testkit.javadsl.ProjectionTestKit;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -515,6 +519,30 @@ class ViewTest extends ProjectionFixture {
           assertThat(fails.test(envelope.event())).isFalse();
           rows.update(envelope.event(), 0L, count -> count + 1);
         });
+  }
+
+  @Test
+  @DisplayName("at most once, a restart does not repeat a part that has no offset of its own")
+  void partsAtMostOnce() throws Exception {
+    append(name + "|imported", "a bad c", 3L);
+    append(name + "|later", "d");
+    var calls = new CopyOnWriteArrayList<String>();
+
+    spawn(
+        RaftProjection.atMostOnce(
+            id,
+            EventSourcedProvider.<String>eventsBySlices(
+                system, RaftReadJournal.Identifier(), name, 0, 1023),
+            () ->
+                Handler.fromFunction(envelope -> {
+                  calls.add(envelope.event());
+                  return calls.equals(List.of("a", "bad"))
+                      ? CompletableFuture.failedStage(new IllegalStateException("On purpose."))
+                      : CompletableFuture.completedStage(Done.done());
+                })));
+
+    awaitValue(() -> calls, it -> it.contains("d"));
+    assertThat(calls).containsExactly("a", "bad", "d");
   }
 
   @Test

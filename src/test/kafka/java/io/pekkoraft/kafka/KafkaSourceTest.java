@@ -174,6 +174,17 @@ class KafkaSourceTest {
   }
 
   @Test
+  @DisplayName("a consumer that would deliver aborted transactions is refused, with the setting")
+  void uncommitted() throws Exception {
+    var settings = settings("uncommitted").withProperty("isolation.level", "read_uncommitted");
+
+    var instance = spawnCounter("uncommitted", new TopicProvider(settings, "uncommitted"));
+
+    awaitFailure("uncommitted", "read_committed");
+    instance.tell(ProjectionBehavior.stopMessage());
+  }
+
+  @Test
   @DisplayName("a consumer that would begin at the committed offsets of its group is refused")
   void committedOffsets() throws Exception {
     var topic = new Topic("committed", Protocol.EAGER);

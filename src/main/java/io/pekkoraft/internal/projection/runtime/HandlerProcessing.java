@@ -128,7 +128,8 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
             envelopes
                 .mapAsync(1, one -> run.awaited(process(one)).thenApply(done -> one))
                 .via(savingOffsets(run));
-        case AT_MOST_ONCE -> envelopes.mapAsync(1, one -> run.awaited(processAtMostOnce(one)));
+        case AT_MOST_ONCE ->
+            envelopes.mapAsync(1, one -> run.awaited(processAtMostOnce(one.withFinalOffset())));
         case GROUPED ->
             envelopes
                 .via(run.options.groups(run.system).<ReceivedEnvelope<E>>flow(any -> false))

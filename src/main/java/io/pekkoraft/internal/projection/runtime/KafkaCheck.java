@@ -16,7 +16,8 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Fails a {@link ProjectionRun} (one execution of a projection instance) whose Kafka consumer would
- * skip records. The check does nothing if the projection has a different kind of source.
+ * skip records, or deliver those of aborted transactions. The check does nothing if the projection
+ * has a different kind of source.
  *
  * <p>The offsets of the projection are stored in the event store, not in Kafka. After a rebalance,
  * however, a consumer reads from the position that {@code auto.offset.reset} or the committed
@@ -94,6 +95,12 @@ final class KafkaCheck {
       throw wrongSetting("auto.offset.reset", "earliest");
     } else if ("true".equalsIgnoreCase(KafkaAdmin.property(settings, "enable.auto.commit"))) {
       throw wrongSetting("enable.auto.commit", "false");
+    } else if (!"read_committed"
+        .equalsIgnoreCase(KafkaAdmin.property(settings, "isolation.level"))) {
+      throw new IllegalArgumentException(
+          "This Kafka consumer would deliver the records of aborted transactions. "
+              + adding("isolation.level", "read_committed")
+              + ".");
     }
     admin = new KafkaAdmin(settings);
     if (admin.hasCommittedOffsets()) {
@@ -210,7 +217,11 @@ final class KafkaCheck {
   }
 
   private static IllegalArgumentException wrongSetting(String name, String value) {
-    return refusal("Add withProperty(\"" + name + "\", \"" + value + "\") to its ConsumerSettings");
+    return refusal(adding(name, value));
+  }
+
+  private static String adding(String name, String value) {
+    return "Add withProperty(\"" + name + "\", \"" + value + "\") to its ConsumerSettings";
   }
 
   private static IllegalArgumentException refusal(String remedy) {

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
 import io.pekkoraft.internal.store.FeedPage;
 import java.util.Optional;
+import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.projection.ProjectionContext;
 
 /**
@@ -46,6 +47,15 @@ record ReceivedEnvelope<E>(
     return partOf
         .map(Object::toString)
         .orElseGet(() -> OffsetInspector.textOf(offset, /* showsData= */ true));
+  }
+
+  /**
+   * Returns this envelope with an offset after which a source does not deliver it again. For a part
+   * without an offset of its own, that is the offset of the whole event.
+   */
+  ReceivedEnvelope<E> withFinalOffset() {
+    var last = partOf.<Object>map(Offset::sequence).orElse(offset);
+    return new ReceivedEnvelope<>(envelope, last, ordinal, isPlaceToResume, partOf, bytes, entry);
   }
 
   /** Returns a text that identifies the envelope for an operator without revealing its payload. */

@@ -211,20 +211,21 @@ final class SourceOrder {
   }
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
-    // Accept an equal offset without further checks in three cases:
+    // Accept an equal offset without further checks in two cases:
     // 1. An event adapter has split an event, and the envelope is a part without an offset of its
     // own (see ReceivedEnvelope). Unlike a split in the source, this is safe. Such a part has the
     // event's offset minus one. A restart after that offset reads the event again, so no part is
     // lost.
     // 2. The source has a current query of durable states (see hasCurrentStates).
-    // 3. The projection is at-most-once, and may therefore lose an envelope.
-    if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {
+    if (!next.isPlaceToResume() || hasCurrentStates) {
       return;
     }
     var offset = next.offset();
     if (previous == null || previous.envelope().equals(next.envelope())) {
       verifyRepetition(offset);
       return;
+    } else if (guarantee == Guarantee.AT_MOST_ONCE) {
+      return; // A restart would lose the rest of a split event, which this guarantee allows.
     }
     barred = offset::equals;
     throw new Violation(

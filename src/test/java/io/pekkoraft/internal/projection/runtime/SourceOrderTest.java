@@ -215,20 +215,22 @@ class SourceOrderTest {
         }
         order.tryCommit(at(2000));
 
-        var isAllowed = guarantee == AT_LEAST_ONCE || guarantee == AT_MOST_ONCE && offset == 2000;
         assertThat(arrive(at(offset)))
-            .contains(isAllowed ? ACCEPTED : "twice")
+            .contains(guarantee == AT_LEAST_ONCE ? ACCEPTED : "twice")
             .doesNotContain(LOSS);
       }
     }
   }
 
   @Test
-  @DisplayName("a view rejects a source that begins at its stored offset instead of after it")
+  @DisplayName("a source must begin after its stored offset, unless the handler allows repetition")
   void inclusiveStart() {
-    order.beginsAfter(Optional.of("Monday"));
+    for (var guarantee : List.of(EXACTLY_ONCE, AT_MOST_ONCE)) {
+      order = new SourceOrder(guarantee);
+      order.beginsAfter(Optional.of("Monday"));
 
-    assertThat(arrive("Monday")).contains("start after the offset");
+      assertThat(arrive("Monday")).contains("start after the offset");
+    }
   }
 
   @Test
