@@ -46,6 +46,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *   <li>The stored table has other key types than the reader's declaration of the table.
  *   <li>An instance of the projection was not allowed to start, because events of its source had
  *       been deleted.
+ *   <li>The view has missed events, and no operator has accepted that.
+ *   <li>The view is filled from another namespace than the reader's.
  *   <li>The view is dropped (deleted) while a query is being read.
  * </ul>
  *
@@ -80,8 +82,8 @@ public final class ViewReader<R> {
 
   /**
    * Creates a reader for a view whose source is in a different namespace (a separate set of
-   * persistence ids and tags) than the default journal. {@link #awaitEvent} and {@link
-   * #awaitCurrent} then wait for the events of that namespace.
+   * persistence ids and tags) than the default journal. A reader gets only rows that were computed
+   * from the events of its namespace, and waits only for these events.
    *
    * @param pluginId the id of a plugin that uses that namespace
    * @throws IllegalArgumentException if {@code pluginId} names a plugin that is not a replicated

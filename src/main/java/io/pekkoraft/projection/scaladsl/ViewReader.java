@@ -44,8 +44,8 @@ public final class ViewReader<R> {
 
   /**
    * Creates a reader for a view whose events come from a journal with a different namespace (a
-   * separate set of persistence ids and tags) than the default journal. {@link #awaitEvent} and
-   * {@link #awaitCurrent} then wait for the events of that namespace.
+   * separate set of persistence ids and tags) than the default journal. A reader gets only rows
+   * that were computed from the events of its namespace, and waits only for these events.
    *
    * @param pluginId the plugin id of the journal
    * @throws IllegalArgumentException if {@code pluginId} names a plugin that is not a replicated

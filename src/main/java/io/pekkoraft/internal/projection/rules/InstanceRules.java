@@ -113,19 +113,33 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Rejects an instance that switches to the events of another namespace (tenant). Two tenants with
-   * the same {@code ProjectionId} would share the view and the offset, so each tenant would skip
-   * events when the other advances the offset.
+   * Rejects an instance that would share its offset or its view with another namespace (tenant).
+   * With a shared offset, each tenant would skip events when the other advances the offset. With a
+   * shared view, the tenants would change each other's rows.
    */
   private void requireSameNamespace(Register request, Instance before) {
-    var known = before.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
-    if (!known.isEmpty()
-        && request.sources().stream().noneMatch(it -> known.contains(Namespace.of(it.name())))) {
+    if (isOfOtherNamespace(before, request)) {
       throw refusal(
           request,
           "has read the events of another namespace. Give the projections of each namespace their"
               + " own names.");
     }
+    for (var other : state.instances()) {
+      if (request.indexes().isPresent() && isOfOtherNamespace(other, request)) {
+        throw refusal(
+            request,
+            "would share its rows with instance "
+                + PrintableText.line(other.key())
+                + ", which reads another namespace. Give the views of each namespace their own"
+                + " names.");
+      }
+    }
+  }
+
+  private static boolean isOfOtherNamespace(Instance instance, Register request) {
+    var known = instance.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
+    return !known.isEmpty()
+        && request.sources().stream().noneMatch(it -> known.contains(Namespace.of(it.name())));
   }
 
   /**

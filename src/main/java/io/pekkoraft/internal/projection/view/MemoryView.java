@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
@@ -109,7 +110,9 @@ public final class MemoryView<R> {
     var typed = Adapter.toTyped(system.classicSystem());
     var codec = new ViewCodec(new Values(new PayloadCodec(typed)), view);
     this.writer = new ViewWriter(typed, run, codec);
-    this.reads = new ViewReads<>(system, stored, codec, Optional.empty(), Optional.empty());
+    this.reads =
+        new ViewReads<>(
+            system, stored, codec, Optional.empty(), Optional.empty(), Namespace.DEFAULT);
   }
 
   /**

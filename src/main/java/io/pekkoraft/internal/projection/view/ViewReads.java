@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Row;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
@@ -83,18 +84,22 @@ public final class ViewReads<R> {
    */
   private final Optional<ViewWaits> waits;
 
+  private final Namespace namespace;
+
   ViewReads(
       ClassicActorSystemProvider system,
       StoredProjection stored,
       ViewCodec codec,
       Optional<ViewTable<R>> table,
-      Optional<ViewWaits> waits) {
+      Optional<ViewWaits> waits,
+      Namespace namespace) {
     this.system = system;
 
     this.stored = stored;
     this.codec = codec;
     this.table = table;
     this.waits = waits;
+    this.namespace = namespace;
   }
 
   public static <R> ViewReads<R> of(
@@ -102,12 +107,13 @@ public final class ViewReads<R> {
     var stored = StoredProjection.of(PluginStore.get(system), view.name());
     var codec = new ViewCodec(PluginStore.get(system), view);
     var waits = new ViewWaits(system, stored, journalPluginId);
-    return new ViewReads<>(system, stored, codec, Optional.empty(), Optional.of(waits));
+    var namespace = PluginStore.of(system, journalPluginId).namespace();
+    return new ViewReads<>(system, stored, codec, Optional.empty(), Optional.of(waits), namespace);
   }
 
   public <T> ViewReads<T> table(ViewTable<T> other) {
     codec.of(other);
-    return new ViewReads<>(system, stored, codec, Optional.of(other), waits);
+    return new ViewReads<>(system, stored, codec, Optional.of(other), waits, namespace);
   }
 
   public CompletionStage<Done> awaitEvent(String persistenceId, long sequenceNr, Duration timeout) {
@@ -126,7 +132,7 @@ public final class ViewReads<R> {
     var rows = codec.of(table);
     return codec
         .values
-        .forCaller(stored.rows(List.of(rows.storedKey(key))))
+        .forCaller(stored.rows(List.of(rows.storedKey(key))).thenCompose(this::admit))
         .thenApply(page -> checked(page, rows).rows().get(0))
         .thenApply(row -> row.value().map(value -> rows.decode(row.key(), value)));
   }
@@ -156,7 +162,10 @@ public final class ViewReads<R> {
     var next = keys.subList(read, Math.min(keys.size(), read + MAX_KEYS_OF_PART));
     return next.isEmpty()
         ? CompletableFuture.completedStage(parts)
-        : stored.rows(next).thenCompose(part -> readAll(parts.add(part), keys));
+        : stored
+            .rows(next)
+            .thenCompose(this::admit)
+            .thenCompose(part -> readAll(parts.add(part), keys));
   }
 
   /**
@@ -191,6 +200,7 @@ public final class ViewReads<R> {
   private CompletionStage<Parts> scan(Parts parts, RowCursor cursor, Detail detail, long limit) {
     return stored
         .scan(cursor, detail, (int) Math.min(MAX_COUNT_OF_PART, limit - parts.count))
+        .thenCompose(this::admit)
         .thenCompose(part -> {
           var rest = cursor.after(part);
           if (parts.add(part).count < limit && rest.isPresent()) {
@@ -265,7 +275,12 @@ public final class ViewReads<R> {
       RowCodec<?> rows, RowCursor cursor) {
     return stored
         .scan(cursor, Detail.VALUES, cursor.clearedIn().isEmpty() ? FIRST_PART_ROWS : MAX_ROWS)
+        .thenCompose(this::admit)
         .thenApply(part -> Pair.create(cursor.after(part), checked(part, rows).rows()));
+  }
+
+  private CompletionStage<RowPage> admit(RowPage page) {
+    return ViewNamespaces.get(system).admit(page, stored, namespace);
   }
 
   private static <T> ViewRow<T> decode(RowCodec<T> rows, Row row) {

@@ -41,6 +41,7 @@ public final class PluginServices implements Extension {
   final Executor serializers;
   final SequenceGaps gaps = new SequenceGaps();
   final SeenRepairs repairs = new SeenRepairs();
+  final SnapshotNamespaces snapshotNamespaces = new SnapshotNamespaces();
   final RecoveryPrefetch prefetch;
   private final long readerBytes;
   private volatile @Nullable NodeReaders readers;

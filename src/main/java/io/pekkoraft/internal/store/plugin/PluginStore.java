@@ -22,6 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import scala.jdk.javaapi.OptionConverters;
 import scala.util.Try;
 
 /**
@@ -90,6 +91,15 @@ public final class PluginStore implements ApplicationValues {
    */
   public Namespace namespace() {
     return namespace.get();
+  }
+
+  /** Returns the {@link #namespace}, or empty if the plugin's section has no valid namespace. */
+  public Optional<Namespace> validNamespace() {
+    return OptionConverters.toJava(namespace.toOption());
+  }
+
+  public SnapshotNamespaces snapshotNamespaces() {
+    return shared.snapshotNamespaces;
   }
 
   public SkipList skipList() {

@@ -280,6 +280,20 @@ class ProjectionRulesTest {
   }
 
   @Test
+  @DisplayName("two tenants can't share a view, but each may have an offset under one name")
+  void viewOfTwoTenants() {
+    var ofOne = List.of(new Feed(Kind.EVENTS_BY_TAG, "carts"));
+    var ofTwo = List.of(new Feed(Kind.EVENTS_BY_TAG, "@two:carts"));
+    group.execute(new Register("plain", 0, "one", Optional.empty(), ofOne));
+    group.execute(new Register("plain", 0, "two", Optional.empty(), ofTwo));
+    group.execute(new Register("shared", 0, "one", Optional.of(List.of()), ofOne));
+
+    assertThatThrownBy(
+            () -> group.execute(new Register("shared", 0, "two", Optional.of(List.of()), ofTwo)))
+        .hasMessageContainingAll("instance one", "another namespace");
+  }
+
+  @Test
   @DisplayName(
       "a view refuses a new key for events that it has had, by the same query or another kind")
   void overlap() {

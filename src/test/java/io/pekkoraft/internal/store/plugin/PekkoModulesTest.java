@@ -64,6 +64,7 @@ class PekkoModulesTest {
   private static final String SETTINGS =
       """
       b.journal = ${pekko-raft.persistence.journal} { namespace = b }
+      b.snapshots = ${pekko-raft.persistence.snapshot-store} { namespace = b }
       b.query = ${pekko-raft.persistence.query} { write-plugin = b.journal }
       pekko.actor {
         serializers.orders = "io.pekkoraft.internal.store.plugin.PekkoModulesTest$PausingSerializer"
@@ -258,6 +259,11 @@ class PekkoModulesTest {
     @Override
     public String journalPluginId() {
       return replica().equals("b") ? "b.journal" : PluginSections.JOURNAL;
+    }
+
+    @Override
+    public String snapshotPluginId() {
+      return replica().equals("b") ? "b.snapshots" : "";
     }
 
     private String replica() {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.plugin;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +14,9 @@ import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,6 +41,9 @@ import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.serialization.AsyncSerializerWithStringManifestCS;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
@@ -47,6 +54,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import scala.Option;
 
 /**
  * Tests the persistence plugins in an application that has two tenants in separate namespaces, a
@@ -65,6 +73,7 @@ class PluginSettingsTest {
         namespace = b
         snapshot-is-optional = on
       }
+      b.former-snapshots = ${pekko-raft.persistence.snapshot-store} { namespace = "" }
       b.state = ${pekko-raft.persistence.state} { namespace = b }
       b.query = ${pekko-raft.persistence.query} { write-plugin = b.journal }
       pekko.persistence.max-concurrent-recoveries = 2
@@ -224,6 +233,86 @@ class PluginSettingsTest {
         .isTrue();
     assertThat(all(b.currentPersistenceIds())).isEmpty();
     assertThat(await(ofA("Cart|1", ScriptedActor::finish))).startsWith("2:of a", "2:recovered");
+  }
+
+  private List<String> recover(String journal, String snapshots, Recovery recovery)
+      throws Exception {
+    return await(
+        ScriptedActor.start(
+            system,
+            report ->
+                new ScriptedActor("Mixed|1", recovery, ScriptedActor::finish, report) {
+                  @Override
+                  public String journalPluginId() {
+                    return journal;
+                  }
+
+                  @Override
+                  public String snapshotPluginId() {
+                    return snapshots;
+                  }
+
+                  @Override
+                  public void onRecoveryFailure(Throwable cause, Option<Object> event) {
+                    report.complete(List.of(cause.getMessage()));
+                  }
+                }));
+  }
+
+  @Test
+  @DisplayName("an entity whose journal and snapshot store have different namespaces is refused")
+  void mixedNamespaces() throws Exception {
+    await(ofA("Mixed|1", writing("mixed", "a")));
+    await(ofA("Mixed|1", actor -> actor.saveSnapshot("of a")));
+
+    // An entity that loads no snapshot would still overwrite those of the other tenant.
+    for (var recovery : List.of(Recovery.create(), Recovery.none())) {
+      assertThat(recover("b.journal", "", recovery).getFirst())
+          .contains("Mixed|1", "namespace b", "default namespace", "snapshotPluginId");
+      assertThat(recover("", "b.snapshots", recovery).getFirst()).contains("journalPluginId");
+    }
+    assertThat(recover("b.journal", "b.snapshots", Recovery.create())).startsWith("0:recovered");
+    assertThat(recover("b.journal", "b.former-snapshots", Recovery.create()))
+        .as("a copy that names the default namespace opens the snapshots that are there")
+        .startsWith("1:of a", "1:recovered");
+  }
+
+  @Test
+  @DisplayName("only the readers of its own tenant get the rows of a view")
+  void viewOfOneTenant() throws Exception {
+    var view = View.of("of-b", String.class);
+    var source = EventSourcedProvider.<String>eventsByTag(system, "b.query", "viewed");
+    var projection =
+        RaftProjection.exactlyOnce(
+            ProjectionId.of(view.name(), "all"),
+            source,
+            view,
+            (rows, envelope) -> rows.put("last", envelope.event()));
+    var instance =
+        system.systemActorOf(
+            ProjectionBehavior.create(projection),
+            view.name(),
+            org.apache.pekko.actor.typed.Props.empty());
+    var other = ViewReader.of(system, view);
+    assertThat(await(other.get("last"))).isEmpty();
+
+    await(ofB("Viewed|1", writing("viewed", "secret")));
+    var own = ViewReader.of(system, view, "b.journal");
+    awaitValue(() -> await(own.get("last")), Optional.of("secret")::equals);
+
+    for (var read :
+        List.of(
+            other.get("last"),
+            other.getAll(List.of("last")),
+            other.page(view.byKey(), 1),
+            other.count(view.byKey()),
+            other.stream(view.byKey()).runWith(Sink.ignore(), system))) {
+      assertThatThrownBy(() -> await(read))
+          .hasCauseInstanceOf(IllegalStateException.class)
+          .hasMessageContainingAll("namespace b", "ViewReader.of");
+    }
+    instance.tell(ProjectionBehavior.stopMessage());
+    await(RaftStore.get(system).storedEntities().inNamespace("b").delete("Viewed|1"));
   }
 
   @Test

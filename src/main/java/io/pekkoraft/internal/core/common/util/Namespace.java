@@ -55,6 +55,11 @@ public record Namespace(String name) {
     return name.isEmpty() && qualifierLength(local) == 0 ? local : "@" + name + ":" + local;
   }
 
+  /** Returns the phrase for this namespace in a message, such as "namespace b". */
+  public String describe() {
+    return name.isEmpty() ? "the default namespace" : "namespace " + name;
+  }
+
   public boolean contains(String qualified) {
     return equals(of(qualified));
   }

@@ -44,6 +44,13 @@ final class ReplicatedJournal extends DirectJournal {
     this.order = new CallOrder(store.executor());
   }
 
+  @Override
+  protected Optional<String> whyRefused(String localId, ActorRef actor) {
+    return store
+        .validNamespace()
+        .flatMap(own -> store.snapshotNamespaces().whyRefused(actor, localId, own));
+  }
+
   private String idOf(AtomicWrite write) {
     return store.namespace().qualify(write.persistenceId());
   }

@@ -20,6 +20,7 @@ import org.apache.pekko.japi.pf.ReceiveBuilder;
 import org.apache.pekko.persistence.SaveSnapshotFailure;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
+import org.apache.pekko.persistence.SnapshotProtocol;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +57,15 @@ class ReplicatedSnapshotStore extends SnapshotStore {
    */
   private @Nullable SnapshotMetadata failedSave;
 
+  /**
+   * True if the section explicitly names the default namespace. Such a plugin may be combined with
+   * any journal, so that an entity can keep the snapshots that it has already saved there.
+   */
+  private final boolean isShared;
+
   ReplicatedSnapshotStore(Config section, String path) {
     this.store = PluginStore.of(context().system(), section, path);
+    this.isShared = section.hasPath("namespace") && section.getString("namespace").isEmpty();
     this.order = new CallOrder(store.executor());
   }
 
@@ -65,11 +73,16 @@ class ReplicatedSnapshotStore extends SnapshotStore {
    * Discards the events that were prefetched for the persistent actor that sent the message,
    * because the message may start a new recovery. Doing this in {@code doLoadAsync} would not be
    * enough, because Pekko does not call that method for a recovery that does not ask for a
-   * snapshot.
+   * snapshot. For the same reason, the namespace of a recovery is recorded here.
    */
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     store.prefetch().discardOf(sender());
+    if (message instanceof SnapshotProtocol.LoadSnapshot && !isShared) {
+      store
+          .validNamespace()
+          .ifPresent(own -> store.snapshotNamespaces().recoveryBegins(sender(), own));
+    }
     super.aroundReceive(receive, message);
   }
 
