@@ -191,7 +191,11 @@ sealed interface Step {
       nodes.ask(node -> {
         var entities = EntityReader.of(node);
         var old = await(entities.events(first.persistenceId(), first.sequenceNr(), 1)).get(0);
-        return await(new Repairs(node).replaceEvent(old, event));
+        var report = await(new Repairs(node).replaceEvent(old, event, RepairOption.FORCE));
+        // No view uses the remark, so that is the only kind of risk that may be forced.
+        assertThat(report.changes().stream().flatMap(it -> it.risks().stream()))
+            .allMatch(risk -> risk.startsWith("View "));
+        return report;
       });
       history.replaced(first.sequenceNr(), event.remark());
     }

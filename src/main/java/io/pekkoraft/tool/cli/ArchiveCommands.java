@@ -226,7 +226,8 @@ final class ArchiveCommands {
       name = "undelete-entity",
       description = {
         "Restores a deleted entity from the archive, as it was at the given time.",
-        "Projections receive its events again, with new offsets and higher sequence numbers."
+        "Its events get new offsets and higher sequence numbers, so the command fails if a"
+            + " projection would process them twice."
       })
   static final class Undelete extends EntityCommands.OfEntity {
     @Option(
@@ -241,8 +242,7 @@ final class ArchiveCommands {
         names = "--force",
         description =
             "Restores the entity even if that brings back payloads that have since been replaced,"
-                + " or if projections receive only some of its events because the earlier events"
-                + " were already deleted.")
+                + " or if projections receive its events twice, or only some of them.")
     private boolean forces;
 
     @Option(
@@ -268,7 +268,7 @@ final class ArchiveCommands {
                 + name()
                 + " may have been erased: the archive does not rule out an erasure after "
                 + time
-                + ", and does not record which entities were erased. Nothing was changed. Compare"
+                + " whose entities it does not know. Nothing was changed. Compare"
                 + " the id with your list of erased entities. To put the entity back, add"
                 + " --even-if-erased.");
       }

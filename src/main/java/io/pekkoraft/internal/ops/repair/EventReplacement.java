@@ -84,7 +84,7 @@ public record EventReplacement(
     consequences.note(RUNNING_ACTOR);
     consequences.noteProjections(
         entity, new SequenceRange(sequenceNr, sequenceNr), /* withState= */ false);
-    var risks = new ArrayList<String>();
+    var risks = new ArrayList<>(consequences.ofReplacing(entity, sequenceNr, offset));
     consequences
         .whyUnreadable(payload)
         .ifPresent(reason -> risks.add("The new payload can't be deserialized: " + reason));

@@ -220,6 +220,29 @@ final class RepairImpact {
     }
   }
 
+  /**
+   * Returns the risks of replacing an event for the views that have already applied it, and that
+   * would therefore disagree with the entity.
+   */
+  List<String> ofReplacing(EntityInventory entity, long sequenceNr, long offset) {
+    var event = inspect(entity.id(), sequenceNr, sequenceNr);
+    return projections.stream()
+        .filter(projection ->
+            projection.live().stream()
+                .filter(build -> build.view().isPresent())
+                .flatMap(build -> SourcePositions.of(build).stream())
+                .filter(it -> !it.feed().isOfStates() && isIn(event, it.feed()))
+                .anyMatch(it -> it.offset().orElse(Long.MAX_VALUE) >= offset))
+        .map(it ->
+            "View "
+                + it.name()
+                + " keeps what it has computed from the old payload. If the edit affects the view,"
+                + " run `pekko-raft ctl rebuild "
+                + it.name()
+                + "` after the replacement.")
+        .toList();
+  }
+
   private boolean isIn(EntityInventory entity, Feed feed) {
     var isInDoubt = feed.kind() == Feed.Kind.EVENTS_BY_TAG && entity.unreadTo() > 0;
     return feed.contains(Slices.sliceOf(entity.id()))

@@ -1,8 +1,5 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
-import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -24,10 +21,7 @@ import java.util.concurrent.CompletionStage;
  *     deleted
  * @param replacedAt the offset (the position in the order of all writes) at which a payload of the
  *     archived entity was last replaced, or 0 if no payload was replaced
- * @param force whether to proceed in two cases that are otherwise rejected. In the first case, the
- *     request brings back payloads that were replaced after the archived time. In the second case,
- *     the archived entity lacks its first events, so projections would receive only its later
- *     events
+ * @param force whether to proceed despite {@link UndeleteObjections}
  */
 public record UndeleteRequest(Undelete content, long replacedAt, boolean force) {
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -43,24 +37,13 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
 
   /**
    * Writes the entity back to the event store. The result fails with a {@link SequenceConflict} if
-   * the entity exists. Unless {@code force} is set, it also fails if the write would undo the
-   * replacement of a payload. Without {@code force}, the request is normally also rejected if a
-   * projection would receive the entity without its first events; see {@link
-   * #requireAllEventsForProjections}.
+   * the entity exists, or if there are {@link UndeleteObjections} and {@code force} is not set.
    */
   public CompletionStage<Result> apply(EventClient client) {
     var id = content.persistenceId();
-    return requireAllEventsForProjections(client)
-        .thenCompose(checked -> client.ask(new Inspect(id), TIMEOUT))
+    return client
+        .ask(new Inspect(id), TIMEOUT)
         .thenCompose(stored -> {
-          if (stored.replacedAt() > replacedAt && !force) {
-            throw new SequenceConflict(
-                "An event of "
-                    + id
-                    + " was replaced after the requested time, so undeleting the entity would"
-                    + " bring back the event's old payload. Choose a time after the"
-                    + " replacement, or accept the old payload with --force.");
-          }
           var request =
               new Undelete(
                   id, stored.highest(), content.history(), content.snapshot(), content.state());
@@ -70,60 +53,14 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
                   content.snapshot().isPresent(),
                   content.state().isPresent(),
                   stored.highest());
-          return client.ask(request, TIMEOUT).thenApply(done -> result);
+          // The store rejects an entity that exists, which makes any other objection irrelevant.
+          CompletionStage<Void> checked =
+              force || stored.summary().exists()
+                  ? CompletableFuture.completedStage(null)
+                  : new UndeleteObjections(this, stored, client, TIMEOUT).requireNone();
+          return checked
+              .thenCompose(done -> client.ask(request, TIMEOUT))
+              .thenApply(done -> result);
         });
-  }
-
-  /**
-   * Fails if a projection would receive only the entity's later events, and would still appear to
-   * be complete. This is the case if the entity's first events had already been deleted at the
-   * archived time, for example by event retention, and a projection may read the entity. The check
-   * is skipped if {@code force} is set.
-   *
-   * <p>The deleted first events are not brought back, which can harm a view (a projection's read
-   * model in the event store). The view may have no rows for the entity, because the projection's
-   * handler has deleted them, or because the view was built after the entity was deleted. Such a
-   * view would build rows from the later events alone.
-   *
-   * <p>The check normally ignores a projection that already has a known gap (events that were
-   * removed before the projection read them). The check also ignores the events up to {@code
-   * erasedAt}, the sequence number of an earlier deletion of the whole entity, because the entity
-   * started anew after that deletion.
-   */
-  private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
-    var history = content.history();
-    if (force || history.deletedTo() <= history.erasedAt()) {
-      return CompletableFuture.completedStage(null);
-    }
-    return ProjectionCalls.list(client, /* mayBeStale= */ false, TIMEOUT)
-        .thenAccept(projections -> {
-          var names =
-              projections.stream()
-                  .filter(it -> it.live().stream().anyMatch(this::readsWithoutGap))
-                  .map(ProjectionState::name)
-                  .sorted()
-                  .toList();
-          if (!names.isEmpty()) {
-            throw new SequenceConflict(
-                "The events of "
-                    + content.persistenceId()
-                    + " up to "
-                    + history.deletedTo()
-                    + " were already deleted at the requested time. Only the later events would"
-                    + " reach these projections: "
-                    + String.join(", ", names)
-                    + ". These projections would not report the missing events as a gap. To"
-                    + " undelete the entity anyway, add --force, and then check the"
-                    + " projections' results for this entity.");
-          }
-        });
-  }
-
-  private boolean readsWithoutGap(ProjectionState generation) {
-    return !generation.gap().isMissed()
-        && generation.gap().acceptedTo() == 0
-        && SourcePositions.sourcesOf(generation).stream()
-            .anyMatch(feed ->
-                !feed.isOfStates() && SourcePositions.mayHaveEntity(feed, content.persistenceId()));
   }
 }

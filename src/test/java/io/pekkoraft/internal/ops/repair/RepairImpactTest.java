@@ -281,6 +281,22 @@ class RepairImpactTest {
   }
 
   @Test
+  @DisplayName("a replacement is refused for a view that has applied the event, and for no other")
+  void appliedByView() throws Exception {
+    var offset = append(ID);
+    var source = List.of(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"));
+    for (var view : List.of("carts", "behind")) {
+      store.write(new Register(view, 0, "1", Optional.of(List.of()), source));
+    }
+    catchUp();
+
+    var report = replace(offset, RepairOption.KEEP_SNAPSHOTS);
+
+    assertThat(report.changes().getFirst().status()).isEqualTo(Status.REFUSED);
+    assertThat(risks(report)).contains("ctl rebuild carts").doesNotContain("behind");
+  }
+
+  @Test
   @DisplayName("snapshots in another plugin do not silently outlast a replacement or a deletion")
   void otherSnapshotStore() throws Exception {
     var offset = append(ID);
