@@ -76,12 +76,13 @@ public record ProjectionStatus(
     UNKNOWN,
     /**
      * The projection has a gap that the application or an operator has accepted. This is the case
-     * in three situations:
+     * in these situations:
      *
      * <ul>
      *   <li>The projection was allowed to start reading a source without some of the source's
      *       events, typically because those events had already been deleted. {@code
      *       RaftProjection.acceptingGap} and {@code pekko-raft ctl rebuild --force} allow this.
+     *   <li>An operator has accepted missed events with {@code pekko-raft ctl accept-gap}.
      *   <li>The projection fills a view, and the view may lack events because the offset was moved.
      *       Either the offset was set manually, or the application chose where the projection
      *       starts, with {@code RaftProjection.withInitialOffset}.

@@ -277,40 +277,69 @@ class DeletedEventsTest {
         it -> it.rebuild().flatMap(Rebuild::waitsFor).orElse("").contains("has missed events"));
     assertThat(row()).contains("a");
     assertThat(status().gap()).isEqualTo(Gap.NONE);
+
+    assertThatThrownBy(() -> await(projections.finishRebuild(name)))
+        .hasMessageContainingAll("has missed events", "--force");
+    await(projections.finishRebuild(name, /* force= */ true));
+    assertThat(row()).isEmpty();
+    assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);
   }
 
   @Test
-  @DisplayName("a view that has missed events says so, also while paused, until a forced rebuild")
+  @DisplayName("a view that has missed events is unreadable, also while paused, until a rebuild")
   void misses() throws Exception {
     pausedView();
     write("b", "c");
     deleteAndSweep(2);
     assertThat(status().gap()).isEqualTo(Gap.MISSED);
+    assertUnreadable("has missed events", "ctl accept-gap " + name, "ctl rebuild " + name);
     awaitValue(
         () ->
             await(ClusterMonitor.get(system).status()).problems(Problem.Kind.PROJECTION_INCOMPLETE),
         problems -> problems.stream().anyMatch(it -> it.text().contains(name)));
 
     await(projections.resume(name));
-    awaitRow("ac");
-    assertThat(status().gap()).isEqualTo(Gap.MISSED);
+    assertUnreadable("has missed events");
 
     assertThatThrownBy(() -> await(projections.rebuild(name, false)))
         .hasMessageContaining("were deleted");
     await(projections.rebuild(name, true));
-    awaitRow("c");
+    awaitRebuiltRow("c");
     assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);
   }
 
   @Test
-  @DisplayName("a new view behind a deletion is refused, and holds nothing back")
-  void refused() throws Exception {
-    write("a", "b");
+  @DisplayName("a paused view notices its gap by itself, and keeps its rows if that is accepted")
+  void acceptedLater() throws Exception {
+    pausedView();
+    write("b", "c");
+    deleteAndSweep(2);
+    awaitValue(
+        () -> await(ViewReader.of(system, view()).get(entity).handle((row, error) -> "" + error)),
+        error -> error.contains("has missed events"));
+
+    await(projections.acceptGap(name));
+    await(projections.resume(name));
+
+    awaitRow("ac");
+    assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);
+  }
+
+  @Test
+  @DisplayName("a view that no node runs is unreadable as soon as its status shows a gap")
+  void stoppedView() throws Exception {
+    var source = List.of(new Feed(Feed.Kind.EVENTS_BY_TAG, name));
+    var stored = StoredProjection.of(PluginStore.get(system), name);
+    await(stored.write(new Register(name, 0, "1", Optional.of(List.of()), source)));
+    write("a");
     deleteAndSweep(1);
 
-    startView(source -> source);
+    assertThat(status().gap()).isEqualTo(Gap.MISSED);
 
-    awaitStatus(this::isRefused);
+    assertThatThrownBy(this::row).hasMessageContaining("has missed events");
+  }
+
+  private void assertUnreadable(String... reasons) {
     var reader = ViewReader.of(system, view());
     var all = view().byKey();
     for (var read :
@@ -324,8 +353,20 @@ class DeletedEventsTest {
             ProjectionReaders.of(system).rows(name, "", List.of(), "", Optional.empty(), 1))) {
       assertThatThrownBy(() -> await(read))
           .hasCauseInstanceOf(IllegalStateException.class)
-          .hasMessageContainingAll("was rejected", "--force");
+          .hasMessageContainingAll(reasons);
     }
+  }
+
+  @Test
+  @DisplayName("a new view behind a deletion is refused, and holds nothing back")
+  void refused() throws Exception {
+    write("a", "b");
+    deleteAndSweep(1);
+
+    startView(source -> source);
+
+    awaitStatus(this::isRefused);
+    assertUnreadable("was rejected", "--force");
     var stored = StoredProjection.of(PluginStore.get(system), name);
     assertThat(SourcePositions.of(await(stored.state(Optional.empty())))).isEmpty();
     await(projections.rebuild(name, true));

@@ -94,6 +94,10 @@ final class CustomerViewOracle {
     return !view.input.isSupported() || !view.acceptsGap && mayHaveGap();
   }
 
+  private boolean mayRefuseRead() {
+    return mayBeRejected() || mayHaveGap();
+  }
+
   /** The store no longer knows the tags of a deleted event, or which event a skip concerns. */
   private boolean mayRefuseWaitFor(Event event) {
     var isDeleted = event.entity.isDeleted() || !event.expiredAt.equals(CustomerEvents.NEVER);
@@ -158,7 +162,7 @@ final class CustomerViewOracle {
     return ask(
         "A read of the summaries",
         host -> rowsOf(SUMMARIES.byKey(), host),
-        this::mayBeRejected,
+        this::mayRefuseRead,
         rows -> {
           var marks = marksInSummaries(rows);
           requireNoRows(erased, marks, "summaries");
@@ -177,7 +181,7 @@ final class CustomerViewOracle {
     return ask(
         "A read of the lines",
         host -> rowsOf(LINES.byKey(), host),
-        this::mayBeRejected,
+        this::mayRefuseRead,
         rows -> requireNoRows(erased, marksInLines(rows), "lines"));
   }
 
@@ -306,8 +310,13 @@ final class CustomerViewOracle {
             || load.resultOf(awaitCurrent(LONG_WAIT)).isPresent(),
         "does not become current: %s",
         status);
-    require(summaries.isPresent(), "runs, but can't be read: %s", status);
     require(!status.isIncomplete() || mayHaveGap(), "is incomplete without a reason: %s", status);
+    if (status.gap() == Gap.MISSED) {
+      require(summaries.isEmpty(), "is read although it has missed events: %s", status);
+      auditSkips(status);
+      return false;
+    }
+    require(summaries.isPresent(), "runs, but can't be read: %s", status);
     require(status.gap() != Gap.UNKNOWN, "has an unknown gap: %s", status);
     auditTable(
         "summaries", marksInSummaries(summaries.get()), CustomerViewOracle::partsInSummary, status);
@@ -321,7 +330,7 @@ final class CustomerViewOracle {
       }
       auditIndex(summaries.get());
     }
-    return !lacksLines && status.gap() != Gap.MISSED;
+    return !lacksLines;
   }
 
   /** An instance that has lost a race also counts as failing, but has no lag. */

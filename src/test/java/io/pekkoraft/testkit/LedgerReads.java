@@ -149,7 +149,23 @@ final class LedgerReads {
   }
 
   private void readRows(Consumer<Map<String, Ledger>> check) {
-    ask("A read of the view", host -> pages(host, viewOn(host).byKey(), new TreeMap<>()), check);
+    var served = oracle.served();
+    ask(
+        "A read of the view",
+        host ->
+            pages(host, viewOn(host).byKey(), new TreeMap<>())
+                .thenApply(Optional::of)
+                .exceptionallyCompose(failure ->
+                    isRefusedForGap(failure, served)
+                        ? CompletableFuture.completedStage(Optional.empty())
+                        : CompletableFuture.failedStage(failure)),
+        rows -> rows.ifPresent(check));
+  }
+
+  private boolean isRefusedForGap(Throwable failure, Build served) {
+    return ExceptionCauses.unwrapped(failure) instanceof IllegalStateException refusal
+        && refusal.getMessage().contains("has missed events")
+        && oracle.since(served).stream().anyMatch(it -> !it.endangered.isEmpty());
   }
 
   private CompletionStage<Map<String, Ledger>> pages(
@@ -278,6 +294,13 @@ final class LedgerReads {
   /** When all has caught up, each host has the rows of the oracle, and a status that fits them. */
   void finish() {
     var served = oracle.served();
+    if (!served.endangered.isEmpty()) {
+      var host = load.anyHost();
+      var admin = RaftStore.get(host.process().system()).projections();
+      var accepted = host.request(() -> admin.acceptGap(Ledger.NAME));
+      hosts.await("the operator has accepted any gap", accepted::isDone);
+      accepted.join();
+    }
     for (var host : hosts.all()) {
       for (var query : List.of(viewOn(host).byKey(), viewOn(host).by(Ledger.SIZE))) {
         var rows = host.request(() -> pages(host, query, new TreeMap<>()));

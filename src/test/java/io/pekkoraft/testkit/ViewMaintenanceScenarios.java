@@ -188,6 +188,7 @@ public final class ViewMaintenanceScenarios {
     deploy(VIEW);
     write("b", "bob");
     awaitStatus("the instance is back", it -> it.gap() == ProjectionStatus.Gap.MISSED);
+    operate(admin -> admin.acceptGap(NAME));
     awaitValue("it continues from its offset", () -> count(idOf("bob")) == 2);
   }
 

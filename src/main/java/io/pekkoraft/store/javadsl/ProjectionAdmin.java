@@ -215,8 +215,8 @@ public final class ProjectionAdmin {
    * is waiting for an operator, or for something that will never happen.
    *
    * @return a stage that fails with an {@link IllegalStateException} if no rebuild is in progress,
-   *     or if the rebuild reads only some of the tags or entity types from which the old rows were
-   *     filled
+   *     if the rebuild has missed events, or if it reads only some of the tags or entity types from
+   *     which the old rows were filled
    */
   public CompletionStage<Done> finishRebuild(String name) {
     return finishRebuild(name, /* force= */ false);
@@ -226,15 +226,20 @@ public final class ProjectionAdmin {
    * Switches the readers of a view to the rows of its rebuild, as described for {@link
    * #finishRebuild(String)}.
    *
-   * @param force true to switch even if the rebuild reads only some of the tags and entity types
-   *     from which the old rows were filled. The view then loses the data from the tags and entity
-   *     types that the rebuild does not read
+   * @param force true to switch even if the rebuild has missed events, which {@linkplain #acceptGap
+   *     accepts} them, or if it reads only some of the tags and entity types from which the old
+   *     rows were filled. The view then loses the data from the tags and entity types that the
+   *     rebuild does not read
    */
   public CompletionStage<Done> finishRebuild(String name, boolean force) {
     return forCaller(
         reader
             .existing(name)
-            .thenApply(state -> buildToFinish(state, force))
+            .thenCompose(state -> {
+              var buildNumber = buildToFinish(state, force);
+              return settleGap(state.rebuilding().orElseThrow(), force)
+                  .thenApply(done -> buildNumber);
+            })
             .thenCompose(buildNumber ->
                 changeRebuild(name, buildNumber, Step.FINISH)
                     .thenApply(header -> ended(name, header.buildNumber() == buildNumber))));
@@ -260,6 +265,39 @@ public final class ProjectionAdmin {
               + " longer reads them, force the rebuild to finish (--force).");
     }
     return rebuild.header().buildNumber();
+  }
+
+  /** Keeps the readers from switching to rows that they would not be allowed to read. */
+  private CompletionStage<Done> settleGap(ProjectionState rebuild, boolean force) {
+    if (force) {
+      return gapsOf(rebuild).acceptMissed();
+    }
+    return gapsOf(rebuild)
+        .hasMissed(rebuild)
+        .thenApply(hasMissed -> {
+          if (hasMissed) {
+            throw new IllegalStateException(
+                "The rebuild of "
+                    + rebuild.name()
+                    + " cannot be finished, because it has missed events. Cancel it, or accept"
+                    + " its incomplete rows by forcing it to finish (--force).");
+          }
+          return Done.done();
+        });
+  }
+
+  /**
+   * Accepts that a projection has {@linkplain ProjectionStatus.Gap#MISSED missed} events, so that
+   * its view can be read again with the rows that it has. The projection stays {@linkplain
+   * ProjectionStatus#isIncomplete incomplete} until it is rebuilt. The acceptance does not cover
+   * events that are written later, nor skipped events. If no event was missed, nothing changes.
+   */
+  public CompletionStage<Done> acceptGap(String name) {
+    return forCaller(reader.existing(name).thenCompose(state -> gapsOf(state).acceptMissed()));
+  }
+
+  private GapDetector gapsOf(ProjectionState build) {
+    return new GapDetector(reader.stored(build.name()), build.header().buildNumber());
   }
 
   private CompletionStage<Long> rebuildNumber(String name) {

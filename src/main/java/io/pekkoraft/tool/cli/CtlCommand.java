@@ -77,6 +77,7 @@ final class CtlCommand extends HttpCommand {
               ProjectionCommands.Pause.class,
               ProjectionCommands.Resume.class,
               ProjectionCommands.Rebuild.class,
+              ProjectionCommands.AcceptGap.class,
               ProjectionCommands.RollBack.class,
               ProjectionCommands.Retire.class,
               ProjectionCommands.Drop.class,

@@ -294,8 +294,8 @@ final class ProjectionCommands {
         names = "--force",
         description =
             "Rebuilds even if events were deleted from the projection's source, or may have been"
-                + " deleted. With --finish, finishes the rebuild even if it does not read all tags"
-                + " or entity types that the old rows were built from.")
+                + " deleted. With --finish, finishes the rebuild even if it has missed events, or"
+                + " does not read all tags or entity types that the old rows were built from.")
     private boolean force;
 
     @Option(names = "--cancel", description = "Cancels a view's rebuild, and keeps the old rows.")
@@ -352,6 +352,27 @@ final class ProjectionCommands {
           + " by the "
           + rebuilt.map(ViewSize::rows).orElse(0L)
           + " of its rebuild, which may not have caught up";
+    }
+  }
+
+  @Command(
+      name = "accept-gap",
+      description =
+          "Accepts that a projection has missed events, so that its view can be read again with"
+              + " the rows that it has.")
+  static final class AcceptGap extends Named {
+    @Mixin private Confirmation confirmation;
+
+    @Override
+    public Integer call() {
+      confirmation.require(
+          ctl,
+          () ->
+              "accepts that "
+                  + name
+                  + " lacks the effects of the events that it has missed so far");
+      return change(
+          "accept-gap", new NoFields(), "Accepted any events that " + name + " has missed.");
     }
   }
 

@@ -237,6 +237,13 @@ class CtlTranscriptsTest {
                         (rows, envelope) -> {}));
               })
           .step(
+              "retention deletes an event that the paused view stock has not processed",
+              () -> {
+                fillCart("Cart|3", "rice");
+                store(new DeleteEvents("Cart|3", 1));
+                store(new Sweep("Cart|3", Optional.of(DeletionHolds.EXPIRED)));
+              })
+          .step(
               "a customer adds caviar at $OFFSET",
               () -> {
                 fillCart("Cart|2", "caviar");

@@ -55,6 +55,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   finish-rebuild   {"force"?}              409 if no rebuild is in progress, or if the rebuild
  *                                            does not read all tags and entity types
  *                                            from which the old rows were filled
+ *   accept-gap                               accepts the events that the projection has missed
  *   roll-back                                lets an older release of the application
  *                                            overwrite the rows of a newer release, which is
  *                                            normally refused
@@ -96,6 +97,7 @@ final class ProjectionsRoute extends AdminDirectives {
     var cancel = change(NoFields.class, (name, body) -> admin.cancelRebuild(name));
     var finish =
         change(RebuildRequest.class, (name, body) -> admin.finishRebuild(name, body.force()));
+    var acceptGap = change(NoFields.class, (name, body) -> admin.acceptGap(name));
     var rollBack = change(NoFields.class, (name, body) -> admin.rollBack(name));
     var drop = change(NoFields.class, (name, body) -> admin.drop(name));
     var retire =
@@ -113,6 +115,7 @@ final class ProjectionsRoute extends AdminDirectives {
                 path("rebuild", () -> adminPost(rebuild)),
                 path("cancel-rebuild", () -> adminPost(cancel)),
                 path("finish-rebuild", () -> adminPost(finish)),
+                path("accept-gap", () -> adminPost(acceptGap)),
                 path("roll-back", () -> adminPost(rollBack)),
                 path("drop", () -> adminPost(drop)),
                 path("retire", () -> adminPost(retire)),

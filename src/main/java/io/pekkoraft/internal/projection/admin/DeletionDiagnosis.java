@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 
 /**
  * Determines how deletions of events affect projections, for the projection status. Deleting an
@@ -74,8 +75,9 @@ record DeletionDiagnosis(
    *
    * @param stored the stored state of the projection, or empty if it is not available, for example
    *     because the group that stores it has not responded. The gap is then {@code UNKNOWN}
+   * @param isStopped see {@link GapDetector#recordOfIdle}
    */
-  CompletionStage<Gap> gapOf(Optional<ProjectionState> stored) {
+  CompletionStage<Gap> gapOf(Optional<ProjectionState> stored, Predicate<String> isStopped) {
     if (stored.isEmpty()) {
       return CompletableFuture.completedStage(Gap.UNKNOWN);
     }
@@ -88,7 +90,8 @@ record DeletionDiagnosis(
     return gaps.hasMissed(state)
         .thenCompose(hasMissed ->
             hasMissed
-                ? CompletableFuture.completedStage(Gap.MISSED)
+                // Reads of an idle view must fail from the moment that its status shows the gap.
+                ? gaps.recordOfIdle(state, isStopped).handle((done, silent) -> Gap.MISSED)
                 : gaps.hasEventsAfter(state, givenUp, /* mayBeStale= */ true)
                     .thenApply(lacksEvents -> lacksEvents ? Gap.ACCEPTED : Gap.NONE))
         .exceptionally(silent -> Gap.UNKNOWN)

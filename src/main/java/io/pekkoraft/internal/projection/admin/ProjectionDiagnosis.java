@@ -114,7 +114,9 @@ record ProjectionDiagnosis(
     var instances =
         keys.stream().map(key -> instance(key, stored, own.where(it -> it.key().equals(key))));
     var uncovered = stored.stream().flatMap(it -> uncovered(it, own.where(any -> false)));
-    var gap = deletions.gapOf(stored).toCompletableFuture();
+    Predicate<String> isStopped =
+        key -> own.where(it -> it.key().equals(key)).state(Optional.of(false)) == State.STOPPED;
+    var gap = deletions.gapOf(stored, isStopped).toCompletableFuture();
     var heldBack = deletions.heldBackBy(name).toCompletableFuture();
     return CompletionStages.all(Stream.concat(instances, uncovered).toList())
         .thenCombine(CompletableFuture.allOf(gap, heldBack), (all, done) -> all)

@@ -46,10 +46,12 @@ final class ProjectionProblems {
     return Optional.of(
         Problem.of(Problem.Kind.PROJECTION_INCOMPLETE, "Projection " + name + " has missed events.")
             .withAdvice(
-                "Restore the cluster to a time before the events were removed, or accept that they"
-                    + " are missing: `pekko-raft ctl rebuild "
+                "Restore the cluster to a time before the events were removed, continue without"
+                    + " them with `pekko-raft ctl accept-gap "
                     + name
-                    + " --force`."));
+                    + "`, or start over with `pekko-raft ctl rebuild "
+                    + name
+                    + "`."));
   }
 
   /**

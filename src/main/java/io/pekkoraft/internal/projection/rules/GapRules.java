@@ -24,7 +24,8 @@ import org.apache.pekko.Done;
  *       operator accepts that the build continues without the missing events.
  *   <li>{@link ChangeConsent} records that an operator agrees to a gap in advance, before any event
  *       is known to be missing ({@code GIVE}). If a gap is found later, the same kind of request
- *       can turn that consent into an accepted gap ({@code USE}).
+ *       can turn that consent into an accepted gap ({@code USE}). If the build has already missed
+ *       events, the consent accepts that gap at once.
  *   <li>{@link FixStart} records the <em>start</em> of a tag or entity type, which is normally the
  *       offset of the store's latest write just before the build first reads that tag or type. The
  *       start is not the offset at which reading begins. It concerns entities that are deleted as a
@@ -51,6 +52,13 @@ record GapRules(StoredBuild build) {
   }
 
   RequestDecision<Done> changeConsent(ChangeConsent request) {
+    var missed =
+        build.live().stream()
+            .filter(it -> it.is(request.buildNumber()) && it.gapIn(it.keys()).isMissed())
+            .findAny();
+    if (request.step() == ChangeConsent.Step.GIVE && missed.isPresent()) {
+      return acceptMissed(missed.get());
+    }
     return changeGap(
         request.buildNumber(),
         (gap, now) ->
@@ -58,6 +66,24 @@ record GapRules(StoredBuild build) {
               case GIVE -> gap.withConsentTo(now);
               case USE -> gap.withAcceptedTo(gap.consentTo());
             });
+  }
+
+  /**
+   * Turns a missed gap into an accepted gap. A view may have kept rows that a missed event would
+   * have deleted. It is therefore marked like a view whose offset was moved past unknown events,
+   * which erasures and waiting readers take into account.
+   */
+  private RequestDecision<Done> acceptMissed(StoredBuild missed) {
+    var gap =
+        changeGap(missed.header().buildNumber(), (before, now) -> before.withMissAccepted(now));
+    var skips = new SkipRules(missed.keys(), missed.store()).summary().moved();
+    var hasView = missed.view().isPresent();
+    return change -> {
+      if (hasView) {
+        change.put(missed.keys().skips(), ProjectionRecords.encode(skips));
+      }
+      return gap.applyTo(change);
+    };
   }
 
   /**

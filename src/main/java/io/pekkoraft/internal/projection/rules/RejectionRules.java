@@ -105,7 +105,8 @@ record RejectionRules(StoredBuild build) {
   }
 
   /**
-   * Fails the request of a view's reader if the view has a rejected instance.
+   * Fails the request of a view's reader if the view has a rejected instance, or has missed events
+   * since it started.
    *
    * @param inBuild the number of the build (set of offsets and rows) that the request names.
    *     Readers pass the placeholder {@code ProjectionRequests.SERVED}, and only their requests are
@@ -129,6 +130,16 @@ record RejectionRules(StoredBuild build) {
               + build.name()
               + " "
               + rejections.get(0).instance()
+              + "`.");
+    } else if (inBuild == ProjectionRequests.SERVED && build.gapIn(build.keys()).isMissed()) {
+      throw new SequenceConflict(
+          "View "
+              + build.name()
+              + " can't be read, because it has missed events of its source, so its rows may be"
+              + " wrong. To keep the rows as they are, run `pekko-raft ctl accept-gap "
+              + build.name()
+              + "`. To compute them from the events that still exist, run `pekko-raft ctl rebuild "
+              + build.name()
               + "`.");
     }
   }

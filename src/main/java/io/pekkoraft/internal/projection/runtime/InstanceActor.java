@@ -8,6 +8,7 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.view.GapDetector;
 import io.pekkoraft.internal.projection.view.InstanceRun.Interrupted;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.projection.view.RebuildSwitchover;
@@ -144,6 +145,9 @@ final class InstanceActor<O, E> {
    * #attemptSwitch}.
    */
   private CompletableFuture<Done> switchover = CompletableFuture.completedFuture(Done.done());
+
+  /** The latest search for a gap of this instance: see {@link #checkForGap}. */
+  private CompletableFuture<Done> gapCheck = CompletableFuture.completedFuture(Done.done());
 
   /** Completes when the most recently started run has terminated. */
   private CompletableFuture<Done> runEnd = CompletableFuture.completedFuture(Done.done());
@@ -395,6 +399,7 @@ final class InstanceActor<O, E> {
                 remember(polled.state());
               }
               attemptSwitch(polled.state());
+              checkForGap(polled.state());
               return onPolled.apply(polled);
             });
   }
@@ -410,6 +415,14 @@ final class InstanceActor<O, E> {
           RebuildSwitchover.of(system, stored, state.header().buildNumber())
               .attempt(id.key())
               .toCompletableFuture();
+    }
+  }
+
+  /** Records a gap of a paused view. A failed check is repeated after a later poll. */
+  private void checkForGap(ProjectionState state) {
+    if (selector.follows(state) && gapCheck.isDone()) {
+      var gaps = new GapDetector(stored, state.header().buildNumber());
+      gapCheck = gaps.recordOfIdle(state, key -> false).toCompletableFuture();
     }
   }
 

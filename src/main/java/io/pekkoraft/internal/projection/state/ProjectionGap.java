@@ -84,6 +84,10 @@ public record ProjectionGap(
     return new ProjectionGap(Math.max(acceptedTo, offset), isMissed, consentTo, starts, rejections);
   }
 
+  public ProjectionGap withMissAccepted(long offset) {
+    return new ProjectionGap(Math.max(acceptedTo, offset), false, consentTo, starts, rejections);
+  }
+
   public ProjectionGap withConsentTo(long offset) {
     return new ProjectionGap(acceptedTo, isMissed, offset, starts, rejections);
   }

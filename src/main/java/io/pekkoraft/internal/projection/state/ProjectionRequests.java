@@ -681,8 +681,8 @@ public final class ProjectionRequests {
    * @param buildNumber the affected build. This may also be the number that the next rebuild will
    *     use, so that a gap can be recorded before that rebuild starts
    * @param isAccepted true if the application or an operator agrees that the build continues
-   *     without the events that have been physically removed so far. False to mark the build
-   *     permanently as having missed events without such an agreement
+   *     without the events that have been physically removed so far. False to mark the build as
+   *     having missed events without such an agreement
    */
   public record RecordGap(
       String name, @JsonProperty("generation") long buildNumber, boolean isAccepted)
@@ -732,7 +732,8 @@ public final class ProjectionRequests {
       /**
        * Records the consent. This step is used when a rebuild is forced and no gap is known. A gap
        * may still be found later, because the store learns the sources of the rebuild only as its
-       * instances start.
+       * instances start. For a build that is marked as having missed events, this step accepts that
+       * gap instead.
        */
       GIVE,
       /**

@@ -15,8 +15,9 @@ import java.util.TreeMap;
  * @param listedBytes the total size of the records in the list
  * @param isMoved true if the projection has a view (a read model in the event store) and the
  *     projection's offset was moved. An offset is moved when it is set manually, or when the
- *     application makes the projection start at an initial offset. The view may then be missing
- *     events for which the list has no record, or may have processed some events twice
+ *     application makes the projection start at an initial offset. An operator's acceptance of
+ *     missed events counts as a move. The view may then be missing events for which the list has no
+ *     record, or may have processed some events twice
  * @param orders the pending requests: for the key of a projection instance, the offset of the
  *     envelope that an operator has allowed the instance to skip
  */

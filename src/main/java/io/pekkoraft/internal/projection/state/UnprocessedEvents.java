@@ -33,7 +33,9 @@ public final class UnprocessedEvents {
     } else if (build.skips().hasUnlisted()) {
       return Optional.of("has skipped more events than its list of skipped events can hold");
     } else if (build.skips().isMoved()) {
-      return Optional.of("has an offset that was set by hand, or has begun at an initial offset");
+      return Optional.of(
+          "has an offset that was set by hand, has begun at an initial offset, or has missed events"
+              + " whose loss was accepted");
     }
     return Optional.empty();
   }

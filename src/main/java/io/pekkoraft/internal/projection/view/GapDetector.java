@@ -29,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
@@ -41,8 +42,9 @@ import org.apache.pekko.Done;
  * but only for a limited time. A build has a <em>gap</em> if events were swept before it had read
  * them. The application or an operator can <em>accept</em> a gap, that is, agree to do without
  * those events. Otherwise, the build has <em>missed</em> the events, and operators get a warning. A
- * running projection continues with the remaining events in both cases. But a projection normally
- * may not begin to read a feed with a gap that nobody accepts (see {@link #admit}).
+ * running projection continues with the remaining events in both cases, but a view that has missed
+ * events cannot be read. A projection normally may not begin to read a feed with a gap that nobody
+ * accepts (see {@link #admit}).
  *
  * <p>A projection runs as one or more instances, one for each {@code ProjectionId}. An instance
  * reads <em>feeds</em>, such as a tag or a slice range of an entity type. The feeds that the store
@@ -390,7 +392,65 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
         });
   }
 
-  /** Records permanently that the build has missed events. */
+  /**
+   * Records the gaps of a view's paused or stopped instances, so that reads of the view fail. Such
+   * an instance runs no query that would encounter its gap. It also commits nothing, so unlike a
+   * running instance, it cannot still process a swept event from its buffer.
+   *
+   * @param state a possibly stale state, with the instances to check
+   * @param isStopped tells from an instance's key whether no node runs the instance
+   */
+  public CompletionStage<Done> recordOfIdle(ProjectionState state, Predicate<String> isStopped) {
+    var recorded = completedStage(Done.done());
+    if (state.view().isEmpty() || state.gap().isMissed()) {
+      return recorded;
+    }
+    for (var instance : state.instances()) {
+      var key = Optional.of(instance.key());
+      if (state.pauseOf(key).isPaused() || isStopped.test(instance.key())) {
+        Function<Position, OptionalLong> ifOwn =
+            it -> it.instance().equals(key) ? it.offset() : OptionalLong.empty();
+        recorded =
+            recorded
+                .thenCompose(done -> isBehindSweep(state, ifOwn, /* mayBeStale= */ true))
+                .thenCompose(
+                    isBehind -> isBehind ? record(instance.key(), 0) : completedStage(Done.done()));
+      }
+    }
+    return recorded;
+  }
+
+  /**
+   * Accepts the events that the build has missed so far, whether or not an instance has recorded
+   * the gap. Without such events, nothing changes.
+   */
+  public CompletionStage<Done> acceptMissed() {
+    return read(/* mayBeStale= */ false)
+        .thenCompose(state -> CompletionStages.mapIfPresent(state, this::hasMissed))
+        .thenCompose(hasMissed ->
+            hasMissed.orElse(false)
+                ? recordMissed()
+                    .thenCompose(done -> consent())
+                    .thenCompose(done -> requireAccepted())
+                : completedStage(Done.done()));
+  }
+
+  /** A leader of release 0.4.0 stores the consent, but keeps the build marked. */
+  private CompletionStage<Done> requireAccepted() {
+    return read(/* mayBeStale= */ false)
+        .thenApply(state -> {
+          if (state.filter(it -> it.gap().isMissed()).isPresent()) {
+            throw new IllegalStateException(
+                "The gap of projection "
+                    + stored.name()
+                    + " is not accepted. Either it has just missed further events, or a node runs"
+                    + " an older version of this library. Finish any upgrade, and try again.");
+          }
+          return Done.done();
+        });
+  }
+
+  /** Records that the build has missed events. */
   public CompletionStage<Done> recordMissed() {
     return stored.write(new RecordGap(stored.name(), buildNumber, /* isAccepted= */ false));
   }

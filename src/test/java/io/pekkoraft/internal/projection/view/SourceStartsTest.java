@@ -15,6 +15,7 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
 import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.projection.state.UnprocessedEvents;
 import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -259,6 +260,26 @@ class SourceStartsTest {
     assertThatThrownBy(() -> store.group.execute(TestRows.scan("v", Optional.empty(), 1)))
         .hasMessageContaining("was rejected");
     assertThat(now(stored.read(new ReadRows("v", 0, List.of(TestRows.key("k")))))).isCompleted();
+  }
+
+  @Test
+  @DisplayName("each gap stops the readers until it is accepted, and erasures still know of it")
+  void missed() {
+    assertThat(begin("own", OWN)).isCompleted();
+    for (var number = 1; number <= 2; number++) {
+      write(number, "b");
+      store.group.execute(new DeleteEvents(ID, number));
+      forceSweep();
+      now(gaps.record("own", 0)).join();
+      assertThatThrownBy(read()::join).hasMessageContaining("has missed events");
+      assertThat(now(stored.read(new ReadRows("v", 0, List.of(TestRows.key("k")))))).isCompleted();
+
+      now(gaps.acceptMissed()).join();
+      now(gaps.record("own", 0)).join();
+
+      assertThat(read()).isCompleted();
+      assertThat(UnprocessedEvents.ofAnyEntity(state())).isPresent();
+    }
   }
 
   @Test
