@@ -50,7 +50,9 @@ final class LedgerMutants {
             edit(
                 "internal/projection/runtime/EnvelopeTracker.java",
                 "recordGap.apply(start)",
-                "sources.recorded()")),
+                "sources.recorded()"),
+            edit(
+                GAPS, "isBehind ? record(instance.key(), 0)", "false ? record(instance.key(), 0)")),
         mutant(
             "ledger: each removed event counts as missed",
             HONEST,
