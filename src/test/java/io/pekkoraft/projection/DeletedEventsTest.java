@@ -237,7 +237,7 @@ class DeletedEventsTest {
                     .handle((existed, late) -> "" + late)),
         failure -> failure.contains("TimeoutException") && failure.contains("data: " + name));
     await(projections.resume(name));
-    await(entities.erase(entity, Duration.ofMinutes(1)));
+    await(entities.erase(entity, Duration.ofMinutes(1), Set.of(name)));
 
     assertThat(row()).isEmpty();
     assertThat(status().gap()).isEqualTo(Gap.NONE);
