@@ -110,8 +110,9 @@ final class Endpoints {
                 ExitCode.FAILED,
                 detail
                     + "\n"
-                    + "Set the token with --token or PEKKO_RAFT_ADMIN_TOKEN, or run ctl on the"
-                    + " node's machine as the node's user.");
+                    + "Set the token with --token or PEKKO_RAFT_ADMIN_TOKEN. If this endpoint is"
+                    + " your own node, without a configured token, run:\n"
+                    + "export PEKKO_RAFT_ADMIN_TOKEN=$(cat ~/.pekko-raft/admin-token)");
         case 500, 504 -> new CommandException(ExitCode.UNKNOWN, detail);
         default -> new CommandException(ExitCode.FAILED, detail);
       };

@@ -2,10 +2,10 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.core.transport.tls.TlsFiles;
 import io.pekkoraft.internal.node.http.AdminSecret;
+import io.pekkoraft.internal.node.http.ListenerToken;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.NetworkInterface;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
@@ -62,8 +62,8 @@ abstract class HttpCommand extends CliCommand {
       description =
           "The admin token, which is needed to read entities, events and view rows, and for all"
               + " changes. Prefer the environment variable PEKKO_RAFT_ADMIN_TOKEN, because other"
-              + " users can see the command line. Default for a node on this machine: the token in"
-              + " ~/.pekko-raft/admin-token.")
+              + " users can see the command line. Not needed for the HTTP port of a node that this"
+              + " user runs on this machine without a configured token.")
   private String token;
 
   @Option(
@@ -153,12 +153,11 @@ abstract class HttpCommand extends CliCommand {
       return Optional.of(AdminSecret.parse(token, "--token or PEKKO_RAFT_ADMIN_TOKEN"));
     }
     try {
-      // Send the local token only to an address of this machine. A tunnel there may pass it on.
-      var address = InetAddress.getByName(endpoint.getHost());
-      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null
-          ? Optional.of(AdminSecret.read(AdminSecret.localFile()))
-          : Optional.empty();
-    } catch (IOException | IllegalArgumentException _) {
+      var defaultPort = "https".equals(endpoint.getScheme()) ? 443 : 80;
+      return ListenerToken.find(
+          InetAddress.getByName(endpoint.getHost()),
+          endpoint.getPort() < 0 ? defaultPort : endpoint.getPort());
+    } catch (IOException _) {
       // The request reports an unknown host, or that it needs a token. The status needs none.
       return Optional.empty();
     }

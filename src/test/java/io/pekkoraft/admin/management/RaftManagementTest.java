@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
@@ -166,7 +167,9 @@ class RaftManagementTest {
     assertThat(get(url + "/other").body()).isEqualTo("the application");
     assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(401);
     assertThat(post(url + "/raft/transfer?group=events-0", "{}")).isEqualTo(401);
-    Shell.run("ctl", "-e", url, "entities").exits(0);
+    assertThat(Shell.run("ctl", "-e", url, "entities").exits(1).err())
+        .contains("export PEKKO_RAFT_ADMIN_TOKEN=");
+    Shell.run("ctl", "-e", url, "--token", HttpTestClient.localToken(), "entities").exits(0);
   }
 
   @Test

@@ -1,9 +1,16 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.node.http.AdminSecret;
+import io.pekkoraft.internal.node.http.ListenerToken;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -39,5 +46,42 @@ class SecretsTest {
             .contains("is not an endpoint");
       }
     }
+  }
+
+  @Test
+  @DisplayName("a port on this machine where no node of this user listens receives no token")
+  void otherListener() throws IOException {
+    var lasting = AdminSecret.readOrCreate(AdminSecret.localFile());
+    try (var other = StubServer.start(() -> 401, PROBLEM)) {
+      var outcome = Shell.run("ctl", "-e", other.endpoint(), "members");
+
+      // A node of another test may have used the port, and left its expired token.
+      assertThat(String.valueOf(other.lastHeaders().get("Authorization"))).doesNotContain(lasting);
+      assertThat(outcome.err()).contains("export PEKKO_RAFT_ADMIN_TOKEN=");
+    }
+  }
+
+  @Test
+  @DisplayName("the token that ctl finds for a node is valid only at that node's address")
+  void tokenOfListener() throws Exception {
+    var kit = ActorTestKit.create(ConfigFactory.load());
+    var loopback = InetAddress.ofLiteral("127.0.0.1");
+    int port;
+    try {
+      port = await(RaftManagement.bind(kit.system(), "127.0.0.1", 0)).localAddress().getPort();
+      var other = await(RaftManagement.bind(kit.system(), "127.0.0.1", 0)).localAddress().getPort();
+      var token = ListenerToken.find(loopback, port).orElseThrow();
+
+      assertThat(Shell.run("ctl", "-e", "http://127.0.0.1:" + port, "snapshot").err())
+          .contains("No group has started");
+      assertThat(
+              Shell.run("ctl", "-e", "http://127.0.0.1:" + other, "--token", token, "snapshot")
+                  .err())
+          .contains("needs the admin token");
+      assertThat(ListenerToken.find(InetAddress.ofLiteral("127.0.0.2"), port)).isEmpty();
+    } finally {
+      kit.shutdownTestKit();
+    }
+    assertThat(ListenerToken.find(loopback, port)).isEmpty();
   }
 }

@@ -6,9 +6,11 @@ import io.pekkoraft.internal.core.common.util.Sha256;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
@@ -199,14 +201,19 @@ final class AdminGuard extends AllDirectives {
   static final class AdminToken {
     private static final Pattern BEARER = Pattern.compile("(?i:bearer) +(\\S+) *");
 
-    private final byte[] digest;
+    private final List<byte[]> digests;
 
-    private AdminToken(byte[] digest) {
-      this.digest = digest;
+    private AdminToken(List<byte[]> digests) {
+      this.digests = digests;
     }
 
     static AdminToken of(String secret) {
-      return new AdminToken(sha256(secret));
+      return new AdminToken(List.of(sha256(secret)));
+    }
+
+    /** Returns a token that also matches the given secret. */
+    AdminToken or(String secret) {
+      return new AdminToken(Stream.concat(digests.stream(), Stream.of(sha256(secret))).toList());
     }
 
     /**
@@ -219,7 +226,8 @@ final class AdminGuard extends AllDirectives {
       return authorization
           .map(BEARER::matcher)
           .filter(matcher -> matcher.matches())
-          .map(matcher -> MessageDigest.isEqual(digest, sha256(matcher.group(1))))
+          .map(matcher -> sha256(matcher.group(1)))
+          .map(sent -> digests.stream().anyMatch(digest -> MessageDigest.isEqual(digest, sent)))
           .orElse(false);
     }
 

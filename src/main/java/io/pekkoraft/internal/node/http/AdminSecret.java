@@ -61,9 +61,8 @@ public final class AdminSecret {
   }
 
   /**
-   * Returns the file with the token of this user's nodes that have no configured token. The path
-   * does not depend on the node, so that the command line finds it without trusting a server to
-   * name a file. Like {@code ~} in a shell, the path follows {@code HOME}.
+   * Returns the file with the token of this user's nodes that have no configured token. Like {@code
+   * ~} in a shell, the path follows {@code HOME}.
    */
   public static Path localFile() {
     var home = Optional.ofNullable(System.getenv("HOME")).filter(it -> !it.isEmpty());
@@ -79,14 +78,18 @@ public final class AdminSecret {
           var _ = channel.lock()) {
         // Another process that starts at the same time may have acquired the lock first.
         if (channel.size() == 0) {
-          var bytes = new byte[32];
-          RANDOM.nextBytes(bytes);
-          channel.write(UTF_8.encode(HexFormat.of().formatHex(bytes) + "\n"));
+          channel.write(UTF_8.encode(random() + "\n"));
           channel.force(true);
         }
       }
     }
     DataDirectory.makePrivate(file);
     return read(file);
+  }
+
+  static String random() {
+    var bytes = new byte[32];
+    RANDOM.nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
   }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.http.javadsl.ConnectionContext;
 import org.apache.pekko.http.javadsl.Http;
 import org.apache.pekko.http.javadsl.ServerBinding;
@@ -116,8 +117,9 @@ public final class RaftHttp {
     var access = HttpSettings.of(system.settings().config()).requireClosed(host);
     var monitoring = new MonitoringRoute(system).route();
     var allRoutes = Directives.concat(route, monitoring);
-    var guardedRoutes =
-        new CrossOriginGuard().around(new AdminGuard(access.token()).around(allRoutes));
+    var listenerToken = new ListenerToken();
+    var guard = new AdminGuard(access.token().map(token -> token.or(listenerToken.secret())));
+    var guardedRoutes = new CrossOriginGuard().around(guard.around(allRoutes));
     var serverWithoutTls = server(system, host, port);
     var server =
         access
@@ -127,6 +129,17 @@ public final class RaftHttp {
             .orElse(serverWithoutTls);
     var mainBinding =
         server.bind(withErrorsAndBodyLimit(access.checkHost(host, guardedRoutes), maxBodyBytes));
+    if (access.token().isPresent() && !access.hasConfiguredToken()) {
+      mainBinding =
+          mainBinding.thenApplyAsync(
+              binding -> {
+                var address = binding.localAddress();
+                listenerToken.save(address);
+                system.classicSystem().registerOnTermination(() -> listenerToken.delete(address));
+                return binding;
+              },
+              system.dispatchers().lookup(DispatcherSelector.blocking()));
+    }
     return access.probesPort() == 0
         ? mainBinding
         : mainBinding.thenCompose(binding ->
