@@ -5,8 +5,11 @@ import static java.util.Objects.requireNonNull;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.cluster.node.ClusterNode;
 import io.pekkoraft.internal.cluster.placement.MachineGroups;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.UpgradeStatus;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.concurrent.CompletionStage;
@@ -14,6 +17,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Runs replicated state machines on a Pekko Cluster, without requiring a list of node addresses.
@@ -121,8 +125,32 @@ public final class ClusterRaft implements Extension {
     return groups().delete(requireNonNull(name, "name must not be null"), /* evenIfInUse= */ true);
   }
 
+  /**
+   * Finalizes an upgrade of the library for the journal and all machine groups, as {@code ctl
+   * upgrade finalize} does. <b>The nodes can then no longer be rolled back.</b> Call the method on
+   * any one node. It is safe to repeat. Finalize plain groups with {@link
+   * io.pekkoraft.javadsl.RaftAdmin#finalizeUpgrade}.
+   *
+   * @return a stage that completes with the active format version. If a node does not answer or
+   *     runs an older release, nothing is changed, and the stage fails with an {@link
+   *     IllegalArgumentException} that names the node. It fails with a {@link
+   *     io.pekkoraft.RaftException} if the placement group has no quorum
+   */
+  @ApiMayChange
+  public CompletionStage<Integer> finalizeUpgrade() {
+    return placement()
+        .upgrade()
+        .finalizeUpgrade()
+        .thenApplyAsync(UpgradeStatus::active, RaftDispatchers.clients(system));
+  }
+
   private MachineGroups groups() {
-    return ClusterNode.machinesOf(system).orElseThrow(() -> new IllegalStateException(whyNoNode()));
+    return placement().machines();
+  }
+
+  private Placement placement() {
+    return ClusterNode.placementOf(system)
+        .orElseThrow(() -> new IllegalStateException(whyNoNode()));
   }
 
   private String whyNoNode() {

@@ -9,7 +9,9 @@ import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.mutants.NextRelease;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
@@ -94,7 +96,8 @@ class OneJvmUpgradeTest {
               "data", "pekko-raft.archive { interval = 100ms, location = \"" + archive + "\" }");
       await(Node.get(system).ready());
       awaitArchived(system); // The base backup has the old version.
-      await(Node.get(system).placement().upgrade().finalizeUpgrade());
+      assertThat(await(ClusterRaft.get(system).finalizeUpgrade()))
+          .isEqualTo(FormatVersions.SUPPORTED.newest());
       await(Notebook.write(system, "Note|1", "finalized"));
       awaitArchived(system);
     }

@@ -5,7 +5,6 @@ import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.cluster.downing.DowningConfigCheck;
 import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
-import io.pekkoraft.internal.cluster.placement.MachineGroups;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.StartupRequest;
 import io.pekkoraft.internal.cluster.placement.cluster.MembershipDiagnosis;
@@ -55,11 +54,11 @@ public final class ClusterNode {
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
   /**
-   * The extension through which {@code ClusterRaft} finds the machine groups (the Raft groups that
-   * run the application's state machines). The field is set after the peers have started.
+   * The extension through which {@code ClusterRaft} finds the placement. The field is set after the
+   * peers have started.
    */
   private static final class Started implements Extension {
-    volatile Optional<MachineGroups> machines = Optional.empty();
+    volatile Optional<Placement> placement = Optional.empty();
   }
 
   /**
@@ -110,12 +109,9 @@ public final class ClusterNode {
     }
   }
 
-  /**
-   * Returns the machine groups (the Raft groups that {@code ClusterRaft} runs) of an actor system,
-   * or empty if the actor system has not started a node.
-   */
-  public static Optional<MachineGroups> machinesOf(ActorSystem<?> system) {
-    return STARTED.apply(system).machines;
+  /** Returns the placement of an actor system, or empty if the system has not started a node. */
+  public static Optional<Placement> placementOf(ActorSystem<?> system) {
+    return STARTED.apply(system).placement;
   }
 
   /** Starts the peers of this node, and the services that need them. Call this method once. */
@@ -125,7 +121,7 @@ public final class ClusterNode {
     if (placement instanceof ClusterPlacement started) {
       DowningExtension.get(system).connect(started);
     }
-    STARTED.apply(system).machines = Optional.of(placement.machines());
+    STARTED.apply(system).placement = Optional.of(placement);
   }
 
   /**

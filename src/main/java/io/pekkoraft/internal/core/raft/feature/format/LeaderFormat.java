@@ -196,7 +196,9 @@ public final class LeaderFormat implements PeerFeature {
 
   private Optional<String> whyLeftToPlacement(int target) {
     return context.upgrade().ofPlacement().orElse(target) < target
-        ? Optional.of("It is finalized with its cluster: run `pekko-raft ctl upgrade finalize`.")
+        ? Optional.of(
+            "It is finalized with its cluster: run `pekko-raft ctl upgrade finalize`, or call"
+                + " ClusterRaft.finalizeUpgrade.")
         : Optional.empty();
   }
 
@@ -242,7 +244,9 @@ public final class LeaderFormat implements PeerFeature {
         + version
         + ", so the features and safeguards of version "
         + FormatVersions.SUPPORTED.newest()
-        + " are off. When you no longer need a rollback, run `pekko-raft ctl upgrade finalize`"
-        + (context.upgrade().ofPlacement().isEmpty() ? ", or call RaftAdmin.finalizeUpgrade" : "");
+        + " are off. When you no longer need a rollback, run `pekko-raft ctl upgrade finalize`, or"
+        + " call "
+        + (context.upgrade().ofPlacement().isEmpty() ? "RaftAdmin" : "ClusterRaft")
+        + ".finalizeUpgrade";
   }
 }
