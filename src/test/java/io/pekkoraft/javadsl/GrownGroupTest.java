@@ -1,6 +1,7 @@
 package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ConnectedNodes;
@@ -52,5 +53,34 @@ class GrownGroupTest {
         .isEqualTo(RaftStatus.Role.JOINING);
     await(admin.changeMembership(await(admin.members()).change().add(N1)));
     assertThat(await(first.propose(new Add(1)))).isEqualTo(22);
+  }
+
+  @Test
+  @DisplayName("a group that a removed founder has bootstrapped again stops beside the original")
+  void removedFounder() throws Exception {
+    var duplicate = spawnFirst();
+    var n0 = PeerId.of("n0");
+    var elsewhere = nodes.start(n0, 0);
+    var original =
+        RaftGroup.spawn(
+            elsewhere,
+            "sum",
+            n0,
+            Map.of(n0, nodes.address("n0")),
+            SumMachine::new,
+            RaftSettings.create(elsewhere));
+    await(duplicate.propose(new Add(1)));
+    await(original.propose(new Add(20)));
+
+    // The later member lists n1 like a former member, and so connects the two groups.
+    var system = nodes.system("n2");
+    RaftGroup.join(
+        system, "sum", N2, nodes.addresses(), SumMachine::new, RaftSettings.create(system));
+    var admin = original.admin();
+    await(admin.changeMembership(await(admin.members()).change().add(N2).remove(n0)));
+
+    var status =
+        awaitValue(() -> await(duplicate.admin().status(N1)).orElseThrow(), it -> !it.isLeader());
+    assertThat(status.groupProblem().orElseThrow()).contains("n2 leads group");
   }
 }

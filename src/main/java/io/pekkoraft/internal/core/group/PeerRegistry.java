@@ -682,5 +682,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
     public Set<PeerId> knownPeers() {
       return node().<Set<PeerId>>map(localNode -> localNode.peersOf(group)).orElse(Set.of());
     }
+
+    @Override
+    public Set<PeerId> contacts() {
+      return node().filter(it -> it.discoversPeersOf(group)).isPresent() ? knownPeers() : Set.of();
+    }
   }
 }

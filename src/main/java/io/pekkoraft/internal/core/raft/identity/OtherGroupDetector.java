@@ -18,6 +18,7 @@ import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,7 +40,8 @@ import org.slf4j.event.Level;
  * <p>The founding members of a group that has grown may also lose their disks, and bootstrap a
  * <em>duplicate</em> of the group while they cannot reach its later members. Such a peer stops for
  * good when the original group proves that it knows the peer under another incarnation; see {@link
- * #retireIfDuplicate}.
+ * #retireIfDuplicate}. If a running group may be the original but cannot prove it, the peer only
+ * {@linkplain #isSuspended suspends} its work.
  */
 public final class OtherGroupDetector {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -60,19 +62,18 @@ public final class OtherGroupDetector {
    */
   private Optional<Discovery> discovery = Optional.empty();
 
-  /**
-   * The leader of another group that has replicated to this peer, although this peer was the only
-   * voter of its own group. See {@link #isExpectedByOtherGroup}.
-   */
+  /** The leader of the group that keeps this peer {@linkplain #isSuspended suspended}. */
   private Optional<OtherLeader> otherLeader = Optional.empty();
 
   /** The last question to another group; see {@link #retireIfDuplicate}. */
   private Optional<Question> question = Optional.empty();
 
+  private OptionalLong announcedAt = OptionalLong.empty();
+
   private record Question(GroupId group, long askedAt) {}
 
   /**
-   * The leader of another group that regards this peer as one of its members.
+   * The leader of another group to which this peer's node may belong.
    *
    * @param leader the leader of the other group
    * @param heardAt the time at which the last message from any peer of the other group arrived, in
@@ -136,11 +137,13 @@ public final class OtherGroupDetector {
    * Asks the other group whether it knows this peer, and retires this peer if the group knows it
    * under another incarnation. A mere message proves nothing, because any group can try to add this
    * peer. A group with several voters yields only to a group that has a leader, so that one
-   * forgotten node with an old disk cannot stop it.
+   * forgotten node with an old disk cannot stop it. A founding member that cannot tell which group
+   * is the duplicate is only suspended.
    */
   private void retireIfDuplicate(PeerEnvelope envelope, long now) {
     var message = envelope.message();
-    if (!mayBeDuplicate()
+    var isPlainFounder = isConfiguredFounder() && !context.contacts().isEmpty();
+    if (!(mayBeDuplicate() || isPlainFounder)
         || state.configuration().contains(message.from())
         || envelope.group().equals(GroupId.NONE)) {
       return;
@@ -148,13 +151,17 @@ public final class OtherGroupDetector {
     var asked = question.filter(it -> it.group().equals(envelope.group()));
     if (message instanceof IncarnationMismatch report) {
       if (asked.isPresent() && report.receiverIncarnation().equals(state.incarnation())) {
-        state.retire(envelope.group());
-        context.peerEventLog().log(Level.ERROR, "{}", describeRetirement());
+        if (mayBeDuplicate()) {
+          state.retire(envelope.group());
+          context.peerEventLog().log(Level.ERROR, "{}", describeRetirement());
+        } else {
+          otherLeader = Optional.of(new OtherLeader(report.from(), envelope.group(), now));
+        }
       }
       return;
     }
     var interval = context.settings().electionTimeout().max().toNanos();
-    if ((message instanceof AppendEntries || state.otherVoters().isEmpty())
+    if ((message instanceof AppendEntries || (mayBeDuplicate() && state.otherVoters().isEmpty()))
         && !(message instanceof PeerMessage.Formation)
         && !(message instanceof OtherGroup)
         && asked.filter(it -> now - it.askedAt() < interval).isEmpty()) {
@@ -177,12 +184,52 @@ public final class OtherGroupDetector {
    * replaced the earlier groups on purpose.
    */
   private boolean mayBeDuplicate() {
+    return isConfiguredFounder() && !context.replacesDeletedGroup() && !haveMembersChanged();
+  }
+
+  private boolean isConfiguredFounder() {
     var identity = state.identity();
     return identity.formerGroup().equals(GroupId.NONE)
         && identity.initialConfiguration().contains(state.id())
-        && !wasFoundedByOthers()
-        && !context.replacesDeletedGroup()
-        && state.membership().version().equals(NewStart.of(state.groupId()).orElse(LogIndex.ZERO));
+        && !wasFoundedByOthers();
+  }
+
+  private boolean haveMembersChanged() {
+    return !state.membership().version().equals(NewStart.of(state.groupId()).orElse(LogIndex.ZERO));
+  }
+
+  /**
+   * Called on each heartbeat of a leader. A removed founding member receives no heartbeats, so its
+   * duplicate would never notice this group. The leader therefore announces the group to the known
+   * peers that are not members.
+   */
+  public void announceToNonMembers() {
+    var now = context.nanoTime();
+    if (!haveMembersChanged()
+        || (announcedAt.isPresent()
+            && now - announcedAt.getAsLong()
+                < 2 * context.settings().electionTimeout().max().toNanos())) {
+      return;
+    }
+    announcedAt = OptionalLong.of(now);
+    context.contacts().stream()
+        .filter(other -> !other.equals(state.id()) && !state.configuration().contains(other))
+        .forEach(other -> outbox.sendNow(other, new OtherGroup(state.id())));
+  }
+
+  /**
+   * Returns true if the message comes from {@link #announceToNonMembers}, and this peer would not
+   * have bootstrapped its group had the message arrived earlier. The same message is also a reply,
+   * but only to a question, or once a minute.
+   */
+  private boolean announcesPossibleOriginal(PeerEnvelope envelope) {
+    var from = envelope.message().from();
+    return envelope.message() instanceof OtherGroup
+        && envelope.group().equals(recentSenders().get(from))
+        && question.filter(it -> it.group().equals(envelope.group())).isEmpty()
+        && !state.configuration().contains(from)
+        && context.mayHaveUnlistedMembers()
+        && mayBeDuplicate();
   }
 
   private String describeRetirement() {
@@ -197,9 +244,11 @@ public final class OtherGroupDetector {
 
   private void updateOtherLeader(PeerEnvelope envelope, long now) {
     var from = envelope.message().from();
-    if (envelope.message() instanceof AppendEntries
-        && wasFoundedByOthers()
-        && state.configuration().voters().equals(Set.of(state.id()))) {
+    var hasWrongDirectory =
+        envelope.message() instanceof AppendEntries
+            && wasFoundedByOthers()
+            && state.configuration().voters().equals(Set.of(state.id()));
+    if (hasWrongDirectory || announcesPossibleOriginal(envelope)) {
       otherLeader = Optional.of(new OtherLeader(from, envelope.group(), now));
     } else {
       // Any message from the other group renews the record of its leader, so that this peer does
@@ -216,10 +265,19 @@ public final class OtherGroupDetector {
    * is normally assumed if the peer is the only voter of a group whose founding members (its
    * initial peers) differ from the founding members that this peer is now configured with, and the
    * leader of another group has recently been replicating to it. Such a peer must not lead, because
-   * its clients expect the other group. Also returns true if this peer has retired.
+   * its clients expect the other group. Also returns true if this peer has retired, or is
+   * {@linkplain #isSuspended suspended} for another reason.
    */
   public boolean isExpectedByOtherGroup() {
-    return state.identity().hasRetired() || recentOtherLeader().isPresent();
+    return state.identity().hasRetired() || isSuspended();
+  }
+
+  /**
+   * Returns true while another running group with this name may be the one that this peer's clients
+   * expect. The peer then acts as if it were down, and continues when that group falls silent.
+   */
+  boolean isSuspended() {
+    return recentOtherLeader().isPresent();
   }
 
   private Optional<OtherLeader> recentOtherLeader() {
@@ -288,9 +346,12 @@ public final class OtherGroupDetector {
         + current.leader()
         + " leads group "
         + current.group()
-        + " and treats this peer as a member of that group. This peer does not lead while that"
-        + " group sends it messages. Restart this peer's node with the data directory of that"
-        + " group, or see \"Two groups have the same name\" in docs/raft/troubleshooting.md";
+        + " with the same name. This peer does not lead or vote while that group sends it messages."
+        + " "
+        + (context.replacesDeletedGroup()
+            ? "If that is the deleted group, call RaftGroup.delete on its other nodes too"
+            : "Restart this peer's node with the data directory of that group")
+        + ", or see \"Two groups have the same name\" in docs/raft/troubleshooting.md";
   }
 
   private String describeOwnGroup() {

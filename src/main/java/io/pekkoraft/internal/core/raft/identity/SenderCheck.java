@@ -80,6 +80,9 @@ public final class SenderCheck {
       }
       return Verdict.IGNORE;
     }
+    if (otherGroups.isSuspended()) {
+      return Verdict.IGNORE;
+    }
     if (message instanceof IncarnationMismatch report) {
       var byLeader =
           report.term().equals(state.term()) && leader.equals(Optional.of(report.from()));

@@ -18,6 +18,7 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -68,6 +69,14 @@ public final class PeerContext {
    */
   public Configuration founders() {
     return setup.founders();
+  }
+
+  public boolean mayHaveUnlistedMembers() {
+    return setup.environment().network().mayHaveUnlistedMembers();
+  }
+
+  public Set<PeerId> contacts() {
+    return setup.environment().network().contacts();
   }
 
   /** Returns true if this founding member's node has deleted a group of the same name. */

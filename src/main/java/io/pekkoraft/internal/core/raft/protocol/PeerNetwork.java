@@ -99,6 +99,14 @@ public interface PeerNetwork {
   }
 
   /**
+   * Returns the {@link #knownPeers} of a plain group that runs on several nodes. They include
+   * former members whose addresses are still configured. Empty for any other group.
+   */
+  default Set<PeerId> contacts() {
+    return Set.of();
+  }
+
+  /**
    * Returns a view of this network that may drop messages: {@code filter} is called with each
    * message and returns whether to send it.
    */
@@ -157,6 +165,11 @@ public interface PeerNetwork {
       @Override
       public Set<PeerId> knownPeers() {
         return network.knownPeers();
+      }
+
+      @Override
+      public Set<PeerId> contacts() {
+        return network.contacts();
       }
 
       @Override

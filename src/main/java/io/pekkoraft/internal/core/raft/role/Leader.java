@@ -352,6 +352,7 @@ final class Leader extends Role {
     replicator.catchUp().releaseUnneeded();
     membership.onHeartbeat();
     features.onHeartbeat();
+    become.senderCheck().otherGroups().announceToNonMembers();
     transfer.start(successors.preferredIfDue(), Cause.PREFERRED_LEADER);
   }
 

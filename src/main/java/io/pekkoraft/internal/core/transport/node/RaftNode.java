@@ -383,7 +383,11 @@ public final class RaftNode implements Extension {
 
   /** Returns true if the group has a fixed map of nodes, and this node accepts newcomers. */
   public boolean mayHaveUnlistedMembers(String group) {
-    return settings.acceptNewcomers() && peerDiscovery.contains(group);
+    return settings.acceptNewcomers() && discoversPeersOf(group);
+  }
+
+  public boolean discoversPeersOf(String group) {
+    return peerDiscovery.contains(group);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.identity;
 
 import static io.pekkoraft.internal.core.raft.role.GivenPeer.given;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.P1;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.P2;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.P4;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.append;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,6 +22,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.GroupDiscovered;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.OtherGroup;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.role.GivenPeer;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
@@ -56,6 +58,7 @@ class DuplicateGroupTest {
 
   /** The other group sends a message, and answers any question with an incarnation mismatch. */
   private static void meetsGroupThatKnowsIt(PeerUnderTest peer, PeerMessage message) {
+    peer.meetsNewcomer(P4);
     peer.receives(new PeerEnvelope(OTHER, message));
     for (var question : peer.sentTo(P4, DiscoverGroup.class)) {
       var mismatch =
@@ -65,8 +68,7 @@ class DuplicateGroupTest {
   }
 
   private static void assertStopped(PeerUnderTest peer) {
-    peer.advanceTime(Duration.ofHours(1));
-    peer.electionTimerExpires();
+    peer.receivesNothingFor(Duration.ofSeconds(10));
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
     assertThat(peer.receivesProposal("x").receiveMessage().getError())
         .isInstanceOf(NotLeader.class);
@@ -91,16 +93,63 @@ class DuplicateGroupTest {
     }
   }
 
-  @Test
-  @DisplayName("a group whose members have changed is not stopped by its duplicate")
-  void originalContinues() {
+  private static PeerUnderTest withChangedMembers() {
     var members = ConfigurationFormat.encode(FOUNDER.initialConfiguration());
     var change = LogEntry.configuration(Term.of(1), members);
-    var peer = afterElectionTimeout(soleFounder(FOUNDER).inTerm(1).withEntries(change));
+    return afterElectionTimeout(soleFounder(FOUNDER).inTerm(1).withEntries(change));
+  }
+
+  /** The peer serves nothing for now, and leads again when the other group has fallen silent. */
+  private static void assertSuspended(PeerUnderTest peer) {
+    peer.electionTimerExpires();
+    assertThat(peer.receivesProposal("x").receiveMessage().getError())
+        .isInstanceOf(NotLeader.class);
+    assertThat(peer.status().groupProblem().orElseThrow()).contains("does not lead", "" + OTHER);
+
+    peer.receivesNothingFor(Duration.ofSeconds(10));
+    assertThat(peer.role()).isEqualTo(Role.LEADER);
+  }
+
+  @Test
+  @DisplayName("a group whose members have changed yields only while the other group runs")
+  void changedMembers() {
+    var peer = withChangedMembers();
+
+    meetsGroupThatKnowsIt(peer, PRE_VOTE);
+    assertThat(peer.role()).isEqualTo(Role.LEADER);
 
     meetsGroupThatKnowsIt(peer, HEARTBEAT);
+    assertSuspended(peer);
+  }
 
-    assertThat(peer.role()).isEqualTo(Role.LEADER);
+  @Test
+  @DisplayName("a suspended peer does not help the other members of its group to a quorum")
+  void suspendedFollower() {
+    var peer = given().follower();
+    peer.markAsReplacingDeletedGroup();
+    meetsGroupThatKnowsIt(peer, HEARTBEAT);
+
+    peer.receives(append(3, P2, LogPosition.ORIGIN));
+
+    assertThat(peer.sentTo(P2, PeerMessage.class)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the duplicate of a removed founder yields to the announcements of the original")
+  void removedFounder() {
+    var original = withChangedMembers();
+    original.meetsNewcomer(P4);
+    original.advanceTime(Duration.ofSeconds(1));
+    original.heartbeats();
+    assertThat(original.sentTo(P4, OtherGroup.class)).hasSize(1);
+
+    var duplicate = afterElectionTimeout(soleFounder(FOUNDER));
+    duplicate.meetsNewcomer(P4);
+    duplicate.receives(new PeerEnvelope(OTHER, new OtherGroup(P4)));
+    assertThat(duplicate.role()).as("after what may be a reply").isEqualTo(Role.LEADER);
+
+    duplicate.receives(new PeerEnvelope(OTHER, new OtherGroup(P4)));
+    assertSuspended(duplicate);
   }
 
   @Test
@@ -138,14 +187,15 @@ class DuplicateGroupTest {
 
   @Test
   @DisplayName(
-      "a group that replaces a deleted one is not stopped by a member of any earlier group")
-  void replacementContinues() {
+      "a group that replaces a deleted one yields only while an earlier group has a leader")
+  void replacement() {
     var peer = afterElectionTimeout(soleFounder(FOUNDER));
     peer.markAsReplacingDeletedGroup();
 
     meetsGroupThatKnowsIt(peer, PRE_VOTE);
-    meetsGroupThatKnowsIt(peer, HEARTBEAT);
-
     assertThat(peer.role()).isEqualTo(Role.LEADER);
+
+    meetsGroupThatKnowsIt(peer, HEARTBEAT);
+    assertSuspended(peer);
   }
 }

@@ -79,6 +79,7 @@ public final class PeerUnderTest {
   private PeerPersistence.Retain retention;
   private boolean retainsEntries;
   private boolean diskStalled;
+  private Set<PeerId> contacts = Set.of();
   private long nowNanos = 1_000_000_000L;
   private Duration pendingJump = Duration.ZERO;
 
@@ -125,6 +126,16 @@ public final class PeerUnderTest {
     @Override
     public Optional<Long> highestNumberOfDeletedGroup() {
       return highestNumberOfDeletedGroup;
+    }
+
+    @Override
+    public boolean mayHaveUnlistedMembers() {
+      return !contacts.isEmpty();
+    }
+
+    @Override
+    public Set<PeerId> contacts() {
+      return contacts;
     }
   }
 
@@ -317,6 +328,11 @@ public final class PeerUnderTest {
   /** The peer's node has deleted a group of the same name, and does not know that group's id. */
   public void markAsReplacingDeletedGroup() {
     highestNumberOfDeletedGroup = Optional.of(1L);
+  }
+
+  /** The peer's node accepts newcomers, and is connected to the node of the given peer. */
+  public void meetsNewcomer(PeerId newcomer) {
+    contacts = Set.of(newcomer);
   }
 
   public void diskStalls() {
