@@ -7,11 +7,16 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
+import org.apache.pekko.cluster.singleton.ClusterSingletonManager;
+import org.apache.pekko.cluster.singleton.ClusterSingletonManagerSettings;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.Join;
@@ -120,6 +125,7 @@ class LocalJournalCheckTest {
         """
         pekko-raft.data-dir = "%s"
         node-journal = ${pekko-raft.local-journal}
+        pekko.cluster.sharding.guardian-name = entities
         %s\
         """
             .formatted(data, CLUSTER);
@@ -137,12 +143,22 @@ class LocalJournalCheckTest {
       singletons.init(SingletonActor.of(new Tally(local, failures.ref()), "refused"));
       assertThat(failures.receiveMessage(WAIT)).hasMessageContaining("node-journal = ");
 
+      var ofClassic = kit.createTestProbe(Throwable.class);
+      var classic = kit.system().classicSystem();
+      var manager =
+          ClusterSingletonManager.props(
+              Adapter.props(() -> new Tally(local, ofClassic.ref())),
+              PoisonPill.getInstance(),
+              ClusterSingletonManagerSettings.create(classic));
+      ((ExtendedActorSystem) classic).systemActorOf(manager, "classic");
+      assertThat(ofClassic.receiveMessage(WAIT)).hasMessageContaining("/classic/singleton");
+
       var ofEntity = kit.createTestProbe(Throwable.class);
       var key = EntityTypeKey.create(Object.class, "tally");
       var sharding = ClusterSharding.get(kit.system());
       sharding.init(Entity.of(key, _ -> new Tally(local, ofEntity.ref()).unsafeCast()));
       sharding.entityRefFor(key, "1").tell(replies.ref());
-      assertThat(ofEntity.receiveMessage(WAIT)).hasMessageContaining("/system/sharding/");
+      assertThat(ofEntity.receiveMessage(WAIT)).hasMessageContaining("/system/entities/");
 
       kit.spawn(new Tally(local, failures.ref())).tell(replies.ref());
       replies.expectMessage(WAIT, 1);

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.wal;
 
 import io.pekkoraft.internal.core.common.pekko.DirectJournal;
+import io.pekkoraft.internal.core.common.pekko.ExclusiveActors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -55,20 +56,18 @@ final class EmbeddedJournal extends DirectJournal {
   }
 
   /**
-   * Refuses sharded entities and typed cluster singletons, which Pekko runs below these paths. A
-   * copy of the plugin under another id accepts them, for a cluster that has only one node.
+   * Refuses sharded entities and cluster singletons. A copy of the plugin under another id accepts
+   * them, for a cluster that has only one node.
    */
   @Override
   protected Optional<String> whyRefused(String persistenceId, ActorRef actor) {
-    var path = actor.path().toStringWithoutAddress();
-    var moves = path.startsWith("/system/sharding/") || path.startsWith("/system/singletonManager");
-    if (!moves
-        || persistenceId.startsWith(REPLICATED_ID_PREFIX)
-        || !self().path().name().equals("pekko-raft.local-journal")) {
+    if (persistenceId.startsWith(REPLICATED_ID_PREFIX)
+        || !self().path().name().equals("pekko-raft.local-journal")
+        || !ExclusiveActors.includes(actor)) {
       return Optional.empty();
     }
     return Optional.of(
-        path
+        actor.path().toStringWithoutAddress()
             + " can move to another node, where it would start with no events, because"
             + " pekko-raft.local-journal is not replicated. Use the replicated journal (see"
             + " docs/journal/README.md). If the actor can only run on this node, keep its events"
