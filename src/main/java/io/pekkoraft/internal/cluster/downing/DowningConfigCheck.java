@@ -65,7 +65,7 @@ public final class DowningConfigCheck {
           CLUSTER);
       return singletonLeaseWarnings(cluster);
     }
-    DowningSettings.of(config);
+    var lease = DowningSettings.of(config).lease();
     require(
         cluster
             .getString("failure-detector.implementation-class")
@@ -109,6 +109,14 @@ public final class DowningConfigCheck {
         .filter(
             key -> cluster.hasPath(key) && cluster.getDuration(key).compareTo(SLOW_INTERVAL) >= 0)
         .forEach(key -> warnings.add(warning(cluster, key, "delays each failover")));
+    var unreachableAfter = config.getDuration("pekko-raft.node.unreachable-after");
+    if (unreachableAfter.multipliedBy(2).compareTo(lease) > 0) {
+      warnings.add(
+          "pekko-raft.node.unreachable-after is more than half of the lease, so a node at a cut"
+              + " link may down itself before another node relays its messages. Add:"
+              + " pekko-raft.downing.lease = "
+              + SettingsReader.text(unreachableAfter.multipliedBy(2)));
+    }
     warnings.addAll(singletonLeaseWarnings(cluster));
     if (hasLease(cluster, SHARD_LEASE) && !cluster.getString(SHARD_LEASE).equals(OWN_LEASE)) {
       warnings.add(warning(cluster, SHARD_LEASE, "delays each failover until that lease expires"));

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.ops.status;
 
 import static java.util.stream.Collectors.joining;
-import static java.util.stream.Collectors.toMap;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.admin.Problem;
@@ -10,23 +9,38 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * A node's values of the settings that decide how long data is kept. The nodes may differ during a
+ * A node's values of the settings that must be equal on all nodes. The nodes may differ during a
  * rolling change, so a difference is reported and not rejected.
  */
 record SharedSettings(Map<String, String> values) {
-  private static final List<String> KEYS =
-      List.of(
-          "pekko-raft.archive.base-interval",
-          "pekko-raft.archive.retention",
-          "pekko-raft.event-store.erase-within");
+  private static final BiFunction<Config, String, String> DURATION =
+      (config, key) -> SettingsReader.text(config.getDuration(key));
+
+  /** For each key, the function that returns the same text for all spellings of a value. */
+  private static final Map<String, BiFunction<Config, String, String>> READERS =
+      Map.of(
+          "pekko-raft.archive.base-interval", DURATION,
+          "pekko-raft.archive.retention", DURATION,
+          "pekko-raft.downing.lease", DURATION,
+          "pekko-raft.downing.stop-margin", DURATION,
+          "pekko-raft.downing.trust-refused-connections",
+              (config, key) -> config.getBoolean(key) ? "on" : "off",
+          "pekko-raft.event-store.erase-within", DURATION,
+          "pekko-raft.node.tcp.max-frame-size", (config, key) -> config.getBytes(key) + " bytes",
+          "pekko-raft.placement.lost-after", DURATION,
+          "pekko-raft.placement.role", (config, key) -> '"' + config.getString(key) + '"',
+          "pekko-raft.reads.max-clock-drift", (config, key) -> "" + config.getDouble(key));
+
+  private static final List<String> KEYS = READERS.keySet().stream().sorted().toList();
 
   static SharedSettings of(Config config) {
-    return new SharedSettings(
-        KEYS.stream()
-            .collect(toMap(key -> key, key -> SettingsReader.text(config.getDuration(key)))));
+    Map<String, String> values = new TreeMap<>();
+    READERS.forEach((key, reader) -> values.put(key, reader.apply(config, key)));
+    return new SharedSettings(values);
   }
 
   static Stream<Problem> problems(SortedMap<String, SharedSettings> byNode) {

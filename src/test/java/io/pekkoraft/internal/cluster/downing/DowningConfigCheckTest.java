@@ -48,6 +48,7 @@ class DowningConfigCheckTest {
     "pekko.cluster.singleton.use-lease, pekko-raft.lease",
     "pekko.cluster.sharding.coordinator-singleton.use-lease, pekko-raft.lease",
     "pekko.management.cluster.bootstrap.join-decider.class, other",
+    "pekko-raft.node.unreachable-after, 3s",
     "pekko-raft.placement.replicas, 2"
   })
   void reported(String key, String value) {

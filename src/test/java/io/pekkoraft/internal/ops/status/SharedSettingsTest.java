@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SharedSettingsTest {
   private static SharedSettings erasingWithin(String time) {
@@ -26,5 +28,29 @@ class SharedSettingsTest {
         .singleElement()
         .asString()
         .contains("pekko-raft.event-store.erase-within is ", " on n3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "downing.lease = 20s",
+        "downing.stop-margin = 5s",
+        "downing.trust-refused-connections = on",
+        "reads.max-clock-drift = 0.2",
+        "placement.role = data",
+        "placement.lost-after = 1h",
+        "node.tcp.max-frame-size = 1 GiB"
+      })
+  @DisplayName("a node whose downing, placement or frame size differs is reported")
+  void otherSettings(String line) {
+    var defaults = ConfigFactory.defaultReference();
+    var changed = ConfigFactory.parseString("pekko-raft." + line).withFallback(defaults);
+    var byNode =
+        new TreeMap<>(Map.of("n1", SharedSettings.of(defaults), "n2", SharedSettings.of(changed)));
+
+    assertThat(SharedSettings.problems(byNode))
+        .singleElement()
+        .asString()
+        .contains(line.substring(0, line.indexOf(' ')));
   }
 }
