@@ -65,7 +65,8 @@ public final class EventStore {
   private final Optional<Scrub> scrub;
 
   private final EventWriters writers;
-  private final EventClient client;
+  private final EventRouter client;
+  private final RecoveryGuard recoveryGuard;
   private final RemovalGuard removalGuard;
   private final CheckpointService checkpoints;
   private final DurableWriteGate durableGate;
@@ -139,6 +140,7 @@ public final class EventStore {
     this.client =
         new EventRouter(system, placement, raft, writers, replicas, ProjectionCalls.PROTOCOL);
     EventServer.start(system, placement, writers, ProjectionCalls.PROTOCOL);
+    this.recoveryGuard = new RecoveryGuard(placement, client::usedGroups);
     this.removalGuard = new RemovalGuard(system, placement);
     system.systemActorOf(
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
@@ -218,6 +220,10 @@ public final class EventStore {
 
   public EventWriters writers() {
     return writers;
+  }
+
+  public RecoveryGuard recoveryGuard() {
+    return recoveryGuard;
   }
 
   public RemovalGuard removalGuard() {

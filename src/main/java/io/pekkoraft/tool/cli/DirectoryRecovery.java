@@ -8,13 +8,18 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.group.JournalEditor;
 import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import io.pekkoraft.tool.cli.DataVerifier.Report;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +52,7 @@ import picocli.CommandLine.Option;
  * </ul>
  */
 final class DirectoryRecovery {
-  private static final String COPY_FIRST = "Make a copy of the data directory first.";
+  private static final String IRREVERSIBLE = "The change cannot be undone.";
   private static final String ADD_NODES =
       "Then add the other nodes, each with an empty data directory.";
 
@@ -99,8 +104,8 @@ final class DirectoryRecovery {
    * The options that let peers vote again although they have lost the end of their log. The indexes
    * of the lost entries are then used again for other entries, which breaks an application that
    * uses log indexes as fencing tokens, for example. The tool rejects the groups that may issue
-   * such tokens, but cannot detect subscribers, so the operator must accept the reuse explicitly
-   * with {@code --reuse-indexes}.
+   * such tokens or are known to publish, but cannot detect every subscriber, so the operator must
+   * accept the reuse explicitly with {@code --reuse-indexes}.
    */
   static final class VoteAgain {
     @Option(
@@ -150,7 +155,7 @@ final class DirectoryRecovery {
           "If only the end of the journal is lost, start the node once so that it records the loss."
               + " Then stop the node, and repeat this command.");
     }
-    return choice.actors ? releaseActors(report) : voteAgain(report);
+    return choice.actors ? releaseActors(report) : voteAgain(data, report);
   }
 
   private QuorumRecoveryOption releaseActors(Report report) {
@@ -160,12 +165,12 @@ final class DirectoryRecovery {
             "Persistent actors that may have lost events: " + report.otherActors() + ".",
             "A plain group that starts empty uses its terms and indexes again. If the application"
                 + " uses terms or indexes as fencing tokens, restore a backup instead.",
-            COPY_FIRST),
+            IRREVERSIBLE),
         () -> edit(directory, node -> WalExtension.acceptLoss(node.system())),
         "The loss is accepted. Start the node.");
   }
 
-  private QuorumRecoveryOption voteAgain(Report report) {
+  private QuorumRecoveryOption voteAgain(ReadOnlyDataDir data, Report report) {
     refuseIfPresent(
         StorageEngine.DIRECTORY,
         "The event store may already contain the writes that the log has lost, and would then"
@@ -181,7 +186,7 @@ final class DirectoryRecovery {
           "has no incomplete peer" + group.map(" of group "::concat).orElse("") + ".",
           "If the disks of the other nodes are lost permanently, use --new-group.");
     }
-    peers.forEach(peer -> refuseIfIndexesAreTokens(peer, report));
+    peers.forEach(peer -> refuseIfIndexesMatter(peer, data, report));
     if (choice.voteAgain == null) {
       throw refusal(
           "has peers that have lost entries. If they simply voted again, the indexes of these"
@@ -193,30 +198,49 @@ final class DirectoryRecovery {
     return new QuorumRecoveryOption(
         planOf(peers.stream().map(DirectoryRecovery::row)),
         List.of(
+            "Do not continue if the application subscribes to the notifications of these groups."
+                + " Use --new-group instead.",
             "Run this recovery only on as many nodes as are needed to form a quorum with the intact"
                 + " voters. Choose the nodes whose logs end with the highest term and, among equal"
                 + " terms, the highest index.",
-            COPY_FIRST),
+            IRREVERSIBLE),
         () -> edit(directory, node -> peers.forEach(peer -> skipTerms(node, peer))),
         "The loss is accepted. Start the node.");
   }
 
   /**
-   * Rejects a group whose indexes the library keeps increasing, such as a group of locks. A group
-   * with several peers in the directory is exempt, because {@code --new-group} cannot recover it.
+   * Rejects a group whose indexes the library keeps increasing, such as a group of locks, or whose
+   * snapshot shows that it may have subscribers. A group with several peers in the directory is
+   * exempt, because {@code --new-group} cannot recover it.
    */
-  private void refuseIfIndexesAreTokens(Peer peer, Report report) {
+  private void refuseIfIndexesMatter(Peer peer, ReadOnlyDataDir data, Report report) {
     var group = peer.name().group();
-    if (NewStart.hasChosen(peer.recovered().orElseThrow().last().index())
+    var hasTokens = NewStart.hasChosen(peer.recovered().orElseThrow().last().index());
+    if ((hasTokens || hasPublished(peer, data))
         && report.peers().stream().filter(it -> it.name().group().equals(group)).count() == 1) {
       throw refusal(
           "has lost entries of group "
               + group
-              + ", whose log indexes may serve as fencing tokens and must not be used twice.",
+              + ", whose log indexes may serve as "
+              + (hasTokens ? "fencing tokens" : "the positions of subscribers")
+              + " and must not be used twice.",
           Files.isDirectory(directory.resolve("placement"))
               ? "Start all nodes that have their data, and run `pekko-raft recover` without --data."
                   + " For a plain group, restore a backup."
               : "Use --new-group on one node, which continues at higher indexes.");
+    }
+  }
+
+  private static boolean hasPublished(Peer peer, ReadOnlyDataDir data) {
+    var snapshot = peer.recovered().orElseThrow().snapshot();
+    if (snapshot.isEmpty()) {
+      return false;
+    }
+    try (var file =
+        SnapshotDirectory.open(peer.name().directoryIn(data.snapshots()), snapshot.get().id())) {
+      return SnapshotContent.hasPublished(new SnapshotInputStream(file));
+    } catch (IOException | SnapshotException _) {
+      return false; // The plan marks the peer as damaged, and a leader replaces its snapshot.
     }
   }
 
@@ -237,7 +261,7 @@ final class DirectoryRecovery {
     }
     notes.add(
         "Make sure that the quorum is permanently lost, and that no other node is running. "
-            + COPY_FIRST);
+            + IRREVERSIBLE);
     return new QuorumRecoveryOption(
         requireOnePeerPerGroup(planOf(peers.stream().map(DirectoryRecovery::row))),
         notes,
@@ -324,7 +348,7 @@ final class DirectoryRecovery {
    * ReadOnlyDataDir} instead.
    */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
-    return new RecoveryPlan("", List.of(), rows.toList());
+    return new RecoveryPlan("", List.of(), rows.toList(), List.of());
   }
 
   private RecoveryPlan requireOnePeerPerGroup(RecoveryPlan plan) {

@@ -16,6 +16,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -49,6 +50,13 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
       description = "For the event store: the nodes whose data is gone permanently.")
   private Set<String> lost = new LinkedHashSet<>();
 
+  @Option(
+      names = "--discard-replicas",
+      description =
+          "Allows the recovery to delete the remaining replicas that it does not choose. Copy their"
+              + " data directories first.")
+  private boolean discardsReplicas;
+
   @ArgGroup(exclusive = false, heading = "%nFor plain groups:%n")
   private DirectoryRecovery directory;
 
@@ -56,11 +64,11 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
   @Mixin private ProgressBar progress;
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     return directory == null ? recoverCluster() : recoverDirectory();
   }
 
-  private int recoverCluster() {
+  private int recoverCluster() throws InterruptedException {
     var plan =
         PlacementCommands.post(this, "recovery-plan", new PlanRequest(lost), RecoveryPlan.class);
     if (plan.groups().isEmpty()) {
@@ -73,10 +81,20 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
     if (!lost.isEmpty()) {
       warnings.add("The nodes " + lost + " must never run with their data directories again.");
     }
-    warnings.add(
-        "Each of these groups keeps only its replica on the node shown in the plan. Its other"
-            + " replicas are deleted before that replica has been copied to another node. To keep"
-            + " one of them as a fallback, first stop its node and copy its data directory.");
+    if (!plan.eventGroups().isEmpty()) {
+      warnings.add(
+          "Afterwards, the command pauses all projections, which may have processed lost events.");
+    }
+    if (!plan.discardedOn().isEmpty() && !discardsReplicas) {
+      show(plan, () -> print(plan));
+      throw new CommandException(
+          ExitCode.FAILED,
+          "The recovery would delete replicas on the nodes "
+              + plan.discardedOn()
+              + " while the chosen replicas are the only other copies. Nothing was changed. Stop"
+              + " these nodes, copy their data directories, start them, and repeat the command with"
+              + " --discard-replicas.");
+    }
     var recovery =
         new QuorumRecoveryOption(
             plan,
@@ -86,7 +104,11 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
                 + " replicas again; add nodes if too few are left. Sharded entities and cluster"
                 + " singletons start when the Pekko Cluster has formed, within about 30 s.");
     confirm(recovery);
-    return carryOut(recovery);
+    var exitCode = carryOut(recovery);
+    if (!plan.eventGroups().isEmpty()) {
+      RecoveredProjections.pauseAll(this);
+    }
+    return exitCode;
   }
 
   private int recoverDirectory() {

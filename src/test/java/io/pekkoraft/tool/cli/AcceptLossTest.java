@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CutJournal;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.PublishingMachine;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.javadsl.Raft;
@@ -134,6 +135,30 @@ class AcceptLossTest {
         .contains("fencing tokens", "Nothing was changed", "--new-group");
 
     recover("--new-group", "--yes").exits(ExitCode.OK);
+  }
+
+  @Test
+  @DisplayName("a group that has published values can't reuse the indexes of its subscribers")
+  void subscribers() throws Exception {
+    var kit = startNode();
+    try {
+      var group = spawnPublisher(kit);
+      await(group.propose(PublishingMachine.Post.of("kept")));
+      await(group.admin().takeSnapshot(PeerId.of("p1"), TIMEOUT));
+      await(group.propose(PublishingMachine.Post.of("other")));
+      await(group.propose(PublishingMachine.Post.of("lost-text")));
+    } finally {
+      kit.shutdownTestKit();
+    }
+    CutJournal.at("lost-text", data);
+    startAndAwaitReport(AcceptLossTest::spawnPublisher);
+
+    assertThat(recover("--reuse-indexes", "--yes").exits(ExitCode.FAILED).err())
+        .contains("subscribers", "Nothing was changed", "--new-group");
+  }
+
+  private static RaftGroup spawnPublisher(ActorTestKit kit) {
+    return RaftGroup.spawn(kit.system(), "posts", PeerId.setOf("p1"), PublishingMachine::new);
   }
 
   private static RaftGroup spawnLocks(ActorTestKit kit) {

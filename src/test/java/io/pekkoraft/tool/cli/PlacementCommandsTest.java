@@ -2,13 +2,25 @@ package io.pekkoraft.tool.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Listing;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.Changed;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class PlacementCommandsTest {
+  private static final String EMPTY_PLACEMENT =
+      """
+      {"groups": 2, "dataDirs": [], "moves": [], "withoutQuorum": []}
+      """;
+
   @Test
   @DisplayName("if the progress of a drain can't be read, the outcome is unknown")
   void unknownProgress() throws IOException {
@@ -49,13 +61,9 @@ class PlacementCommandsTest {
     var plan =
         """
         {"id": "1", "lostNodes": ["n2", "n3"],
-         "groups": [{"name": "events-0", "node": "n1", "last": {"index": 7, "term": 2},
+         "groups": [{"name": "orders", "node": "n1", "last": {"index": 7, "term": 2},
                      "lastWrite": "2026-03-02T09:15:42.123Z"},
-                    {"name": "events-1", "node": "n1"}]}
-        """;
-    var placement =
-        """
-        {"groups": 2, "dataDirs": [], "moves": [], "withoutQuorum": []}
+                    {"name": "locks", "node": "n1"}]}
         """;
     try (var server =
         StubServer.start(
@@ -63,7 +71,7 @@ class PlacementCommandsTest {
               requests.incrementAndGet();
               return 200;
             },
-            () -> requests.get() % 3 == 0 ? placement : plan)) {
+            () -> requests.get() % 3 == 0 ? EMPTY_PLACEMENT : plan)) {
       var recover = new String[] {"recover", "-e", server.endpoint(), "n2", "n3"};
 
       assertThat(Shell.run(recover).exits(ExitCode.FAILED).out())
@@ -76,6 +84,56 @@ class PlacementCommandsTest {
       assertThat(requests).hasValue(4);
       Shell.typing("yes", recover).exits(ExitCode.OK);
       assertThat(requests).hasValue(6);
+    }
+  }
+
+  @Test
+  @DisplayName("recover deletes no remaining replica without an option that allows it")
+  void recoverDiscards() throws IOException {
+    var plan =
+        """
+        {"id": "1", "lostNodes": [], "discardedOn": ["n4"],
+         "groups": [{"name": "orders", "node": "n1"}]}
+        """;
+    var replies = List.of(plan, plan, EMPTY_PLACEMENT).iterator();
+    try (var server = StubServer.start(() -> 200, replies::next)) {
+      var recover = new String[] {"recover", "-e", server.endpoint(), "--yes"};
+
+      assertThat(Shell.run(recover).exits(ExitCode.FAILED).err())
+          .contains("[n4]", "Nothing was changed", "--discard-replicas");
+      Shell.run(recover, "--discard-replicas").exits(ExitCode.OK);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "recover waits for the event groups, pauses the projections, and fails with their names")
+  void recoverPausesProjections() throws IOException {
+    var totals =
+        new ProjectionStatus(
+            "totals",
+            ProjectionStatus.State.values()[0],
+            Optional.empty(),
+            List.of(),
+            0,
+            new TreeMap<>(),
+            Optional.empty(),
+            ProjectionStatus.Gap.values()[0],
+            Optional.empty());
+    var replies =
+        new ArrayDeque<>(
+            List.of(
+                "{\"id\": \"1\", \"lostNodes\": [], \"groups\": [{\"name\": \"events-0\", \"node\":"
+                    + " \"n1\"}]}",
+                EMPTY_PLACEMENT,
+                AdminJson.tree(new Listing(List.of(), List.of("events-0"), List.of())).toString(),
+                AdminJson.tree(new Listing(List.of(totals), List.of(), List.of())).toString(),
+                AdminJson.tree(new Changed("totals")).toString()));
+    try (var server = StubServer.start(() -> 200, replies::remove)) {
+      assertThat(
+              Shell.run("recover", "-e", server.endpoint(), "--yes").exits(ExitCode.FAILED).err())
+          .contains("[totals]", "have been paused", "ctl rebuild NAME");
+      assertThat(replies).isEmpty();
     }
   }
 

@@ -305,6 +305,7 @@ public final class RecoveryOperations {
     return new RecoveryPlan(
         UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8)).toString(),
         names(table, recovery.lost()),
-        groups);
+        groups,
+        names(table, recovery.dataDirsWithDiscardedReplicas()));
   }
 }

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.cluster.placement;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.pekkoraft.admin.LogPosition;
 import java.time.Instant;
 import java.util.List;
@@ -21,11 +23,26 @@ import java.util.Optional;
  *     The lost directories must never be used again after the recovery
  * @param groups the groups that can never elect a leader again, and that the recovery continues.
  *     All other groups stay unchanged
+ * @param discardedOn the nodes with replicas of the application's data that the recovery does not
+ *     choose, and deletes before the chosen replica has been copied
  */
-public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups) {
+public record RecoveryPlan(
+    String id,
+    List<String> lostNodes,
+    List<Group> groups,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> discardedOn) {
   public RecoveryPlan {
     lostNodes = List.copyOf(lostNodes);
     groups = List.copyOf(groups);
+    discardedOn = List.copyOf(discardedOn);
+  }
+
+  /** Returns the names of the plan's groups that belong to the event store. */
+  public List<String> eventGroups() {
+    return groups.stream()
+        .map(Group::name)
+        .filter(it -> it.matches(Placement.GROUP_PREFIX + "[0-9]+"))
+        .toList();
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.internal.cluster.placement.FormatUpgrade;
+import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.StoreMaintenance;
@@ -83,10 +84,7 @@ final class PlacementRoute extends AdminDirectives {
                     "replicas",
                     ReplicasRequest.class,
                     body -> admin().setReplicas(body.replicas())),
-                change(
-                    "recover",
-                    RecoverRequest.class,
-                    body -> admin().recover(body.lost(), body.plan())),
+                change("recover", RecoverRequest.class, this::recover),
                 action(
                     "recovery-plan", PlanRequest.class, body -> admin().planRecovery(body.lost())),
                 action("delete-group", ClusterApi.DeleteGroupRequest.class, this::deleteGroup),
@@ -112,6 +110,19 @@ final class PlacementRoute extends AdminDirectives {
       throw new ProblemException(StatusCodes.CONFLICT, IncludedConfigs.NO_JOURNAL);
     }
     return node().maintenance();
+  }
+
+  private CompletionStage<Done> recover(RecoverRequest request) {
+    return admin()
+        .planRecovery(request.lost())
+        .thenCompose(this::requireRestartedNodes)
+        .thenCompose(_ -> admin().recover(request.lost(), request.plan()));
+  }
+
+  private CompletionStage<?> requireRestartedNodes(RecoveryPlan plan) {
+    return plan.eventGroups().isEmpty()
+        ? CompletableFuture.completedStage(plan)
+        : node().store().recoveryGuard().check(plan);
   }
 
   private FormatUpgrade upgrade() {

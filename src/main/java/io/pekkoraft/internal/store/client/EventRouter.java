@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -79,6 +80,9 @@ public final class EventRouter implements EventClient {
    */
   private final Set<StoreRequest<?>> held = new LinkedHashSet<>();
 
+  /** By group number, 1 if the group has answered a request. */
+  private final AtomicIntegerArray answered;
+
   private volatile boolean mayHold = true;
   private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
@@ -102,6 +106,7 @@ public final class EventRouter implements EventClient {
     this.raft = raft;
     this.writers = writers;
     this.projections = projections;
+    this.answered = new AtomicIntegerArray(placement.layout().count());
     this.localReads = new LocalReplicaReads(ask, replicas);
     this.clients = placement.layout().numbers().stream().map(this::spawnClient).toList();
     placement.placed().thenRun(() -> isPlaced = true);
@@ -159,17 +164,22 @@ public final class EventRouter implements EventClient {
       return CompletableFuture.failedStage(refusal);
     }
     var result = new CompletableFuture<R>();
+    var group = layout().numberOfSlice(request.slice());
     var callback =
         ask.<R>expect(
             timeout.plus(TIMEOUT_MARGIN),
             Runnable::run,
-            (value, failure) ->
-                LocalAsk.completing(result)
-                    .accept(
-                        value,
-                        failure instanceof TimeoutException
-                            ? new OutcomeUnknown(failure.getMessage())
-                            : failure));
+            (value, failure) -> {
+              if (failure == null && answered.get(group) == 0) {
+                answered.set(group, 1);
+              }
+              LocalAsk.completing(result)
+                  .accept(
+                      value,
+                      failure instanceof TimeoutException
+                          ? new OutcomeUnknown(failure.getMessage())
+                          : failure);
+            });
     var call = new StoreRequest<>(request, ask.nanoTime(), timeout, callback);
     if (mayHold && hold(call)) {
       result.whenComplete((value, failure) -> forget(call));
@@ -189,6 +199,14 @@ public final class EventRouter implements EventClient {
   @Override
   public CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout) {
     return projections.holds(this, mayBeStale, timeout);
+  }
+
+  /** Returns the names of the groups that have answered this node since it started. */
+  public List<String> usedGroups() {
+    return layout().numbers().stream()
+        .filter(it -> answered.get(it) == 1)
+        .map(Placement::groupName)
+        .toList();
   }
 
   private synchronized boolean hold(StoreRequest<?> call) {

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.CutJournal;
 import io.pekkoraft.FourEventLoops;
-import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;
@@ -42,6 +41,11 @@ class RecoveryOverNodesTest {
 
   private static PlacementAdmin admin(ClusterNodes nodes, String node) {
     return PlacementAdmin.of(nodes.system(node));
+  }
+
+  private static String endpointOf(ClusterNodes nodes, String node) throws Exception {
+    var binding = await(RaftManagement.bind(nodes.system(node), "127.0.0.1", 0));
+    return "http://127.0.0.1:" + binding.localAddress().getPort();
   }
 
   private static void awaitDataDirs(PlacementAdmin admin, int count) throws Exception {
@@ -152,7 +156,7 @@ class RecoveryOverNodesTest {
 
   @Test
   @DisplayName(
-      "a node without a disk refuses to recover the placement group, whose table it can't save")
+      "a recovery is refused on a node without a disk, and while a node may remember lost events")
   void nodeWithoutDisk() throws Exception {
     try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 1")) {
       nodes.configure(ClusterNodes.LONG_LEASE);
@@ -162,6 +166,7 @@ class RecoveryOverNodesTest {
       var web = admin(nodes, "web");
       awaitDataDirs(web, 3);
       var lost = Set.of("n1", "n2");
+      Shell.run("ctl", "-e", endpointOf(nodes, "web"), "projections").exits(0);
 
       nodes.kill("n1");
       nodes.kill("n2");
@@ -173,6 +178,13 @@ class RecoveryOverNodesTest {
         assertThatThrownBy(() -> await(web.recover(lost, planId)))
             .hasMessageContainingAll("has no data directory", "Nothing was changed", "[n3]");
       }
+
+      awaitPlan(admin(nodes, "n3"), lost, any -> true);
+      assertThat(
+              Shell.run("recover", "-e", endpointOf(nodes, "n3"), "n1", "n2", "--yes")
+                  .exits(1)
+                  .err())
+          .contains("web] may have events in memory", "Nothing was changed");
     }
   }
 
@@ -204,12 +216,11 @@ class RecoveryOverNodesTest {
       var admin = admin(nodes, "n1");
       var plan = awaitPlan(admin, Set.of(), found -> found.groups().size() == 3);
       assertThat(plan.groups()).allMatch(RecoveryPlan.Group::damaged);
-      var port = FreePorts.next();
-      await(RaftManagement.bind(nodes.system("n1"), "127.0.0.1", port));
-      var endpoint = "http://127.0.0.1:" + port;
+      assertThat(plan.discardedOn()).isNotEmpty();
+      var endpoint = endpointOf(nodes, "n1");
       assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", "events-0").out())
           .contains("only `pekko-raft recover`");
-      assertThat(Shell.run("recover", "-e", endpoint, "--yes").exits(0).out())
+      assertThat(Shell.run("recover", "-e", endpoint, "--yes", "--discard-replicas").exits(0).out())
           .contains("events-1", "this replica has lost data");
 
       nodes.depositInEachAccount("n2", 3);

@@ -86,6 +86,19 @@ public record QuorumRecovery(
     return (urgent.isEmpty() ? withoutQuorum : urgent).stream().map(this::choose).toList();
   }
 
+  /** Returns the data directories with surviving replicas that the recovery does not choose. */
+  public List<Integer> dataDirsWithDiscardedReplicas() {
+    var ofApplication =
+        choices().stream().filter(it -> !it.group().equals(PlacementTable.GROUP)).toList();
+    return table.dataDirs().keySet().stream()
+        .filter(dataDir -> !lost.contains(dataDir))
+        .filter(dataDir ->
+            ofApplication.stream()
+                .anyMatch(
+                    it -> it.founder() != dataDir && survivor(it.group(), dataDir).isPresent()))
+        .toList();
+  }
+
   /**
    * Returns true if the group's recovery may be postponed to a later recovery, because it is a
    * machine group with a {@linkplain #isSilent silent} replica. A replica of a machine group runs

@@ -133,6 +133,14 @@ public final class SnapshotContent {
     return RuntimeStateFormat.read(data, VERSION).formatVersion();
   }
 
+  /** Returns true if a command that the snapshot includes has published values to subscribers. */
+  public static boolean hasPublished(InputStream in) throws IOException {
+    var data = new DataInputStream(in);
+    var layout = readVersion(data);
+    readSessions(data);
+    return RuntimeStateFormat.read(data, layout).lastPublished().isAfter(LogIndex.ZERO);
+  }
+
   private static byte readVersion(DataInputStream in) throws IOException {
     var version = in.readByte();
     if (version < VERSION_OF_0_3_0 || version > VERSION) {
