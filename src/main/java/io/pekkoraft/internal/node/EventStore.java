@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.cluster.node.ClusterNode;
@@ -17,6 +18,7 @@ import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.archive.ArchiveSettings;
 import io.pekkoraft.internal.recovery.archive.DurableWriteGate;
+import io.pekkoraft.internal.recovery.archive.RestoredLocationCheck;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.EventRouter;
 import io.pekkoraft.internal.store.client.EventServer;
@@ -33,6 +35,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -116,6 +119,7 @@ public final class EventStore {
     this.replicas =
         Placement.hasDataDir(system) ? Optional.of(NodeStore.get(system)) : Optional.empty();
     replicas.ifPresent(this::open);
+    replicas.filter(own -> environment.isReal).ifPresent(this::checkArchiveLocation);
     this.scrub = replicas.map(own -> new Scrub(system, settings.scrub(), own, placement));
     Health.get(system).require("wal", this::walProblems);
 
@@ -163,6 +167,19 @@ public final class EventStore {
     own.quarantine().enableIf(this::hasOtherReplicas);
     own.dropped().useTimeOf(ClusterClock.get(system));
     own.open();
+  }
+
+  private void checkArchiveLocation(NodeStore own) {
+    if (settings.archive().isPresent() && own.hasFiles()) {
+      var groupIds =
+          own.replicas().stream()
+              .map(replica -> replica.stored().group())
+              .filter(id -> !id.equals(GroupId.NONE))
+              .map(GroupId::value)
+              .collect(Collectors.toSet());
+      RestoredLocationCheck.run(
+          DataDirectory.of(system), settings.archive().get().location(), groupIds);
+    }
   }
 
   /**
