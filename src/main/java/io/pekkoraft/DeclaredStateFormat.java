@@ -79,7 +79,9 @@ final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
   public State read(InputStream in) throws IOException {
     var header = in.readNBytes(HEADER.length);
     return Arrays.equals(header, HEADER)
-        ? (State) serializer.read(in.readAllBytes(), type)
+        ? StateDigest.restored(
+            (State) serializer.read(in.readAllBytes(), type),
+            state -> digest(state, Long.MAX_VALUE))
         : withBinding.read(new SequenceInputStream(new ByteArrayInputStream(header), in));
   }
 

@@ -132,7 +132,7 @@ public interface SnapshotFormat<State> {
 
       @Override
       public void verify(State written, InputStream in) throws IOException {
-        RoundTrip.requireSameState(serialization.findSerializerFor(written), written, read(in));
+        RoundTrip.requireSameState(serialization.findSerializerFor(written), written, parse(in));
       }
 
       @Override
@@ -141,8 +141,12 @@ public interface SnapshotFormat<State> {
       }
 
       @Override
-      @SuppressWarnings("unchecked") // The manifest that write() stored identifies the type.
       public State read(InputStream in) throws IOException {
+        return StateDigest.restored(parse(in), state -> digest(state, Long.MAX_VALUE));
+      }
+
+      @SuppressWarnings("unchecked") // The manifest that write() stored identifies the type.
+      private State parse(InputStream in) throws IOException {
         var data = new DataInputStream(in);
         var serializerId = data.readInt();
         var manifest = data.readUTF();

@@ -63,6 +63,12 @@ record ClassLayout(long nameHash, Kind kind, List<Part> parts, long shape) {
       }
     }
 
+    /** Returns true if the getter, which has returned {@code value}, creates it for each call. */
+    @SuppressWarnings("ReferenceEquality")
+    boolean isCopied(@Nullable Object value, Object owner) throws IOException {
+      return getter != null && valueIn(owner) != value;
+    }
+
     boolean isFinal() {
       return Modifier.isFinal(field.getModifiers());
     }

@@ -20,6 +20,8 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.Spliterator;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
@@ -31,6 +33,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>The order of elements counts only where the <em>declared</em> type is a list, a deque or an
  * array. The class at run time is no guide: a {@code HashSet} in a field of type {@code Collection}
  * is read from a snapshot as an {@code ArrayList}, and {@code Set.of} as a {@code LinkedHashSet}.
+ * The order of other lists and queues is passed to {@link ListOrders}.
  *
  * <p>Null, false, zero and empty values have the same digest. After a release has added a field,
  * one peer may have read null from an older snapshot where another has stored an empty list.
@@ -60,6 +63,7 @@ final class DigestGenerator {
   private long size;
   private int idDepth;
   private @Nullable Object state;
+  private @Nullable ListOrders orders;
 
   /** The fields that were digested, inner ones first; null if they are not recorded. */
   private @Nullable List<DigestedField> fields;
@@ -74,17 +78,28 @@ final class DigestGenerator {
    *
    * @param maxSize the maximum size of the state, roughly in bytes of its serialized form
    * @param recordsFields whether {@link #changedField} will be called
+   * @param orders receives the order that the digest omits; null if that order is not needed
    */
-  DigestGenerator(ObjectMapper mapper, StateSchema schema, long maxSize, boolean recordsFields) {
+  DigestGenerator(
+      ObjectMapper mapper,
+      StateSchema schema,
+      long maxSize,
+      boolean recordsFields,
+      @Nullable ListOrders orders) {
     this.mapper = mapper;
     this.schema = schema;
     this.maxSize = maxSize;
+    this.orders = orders;
     this.fields = recordsFields ? new ArrayList<>() : null;
   }
 
   /** Scrambles the bits of a value. */
   static long mix(long value) {
     return combine(0, value);
+  }
+
+  static boolean isSequence(Class<?> type) {
+    return IS_SEQUENCE.get(type);
   }
 
   StateSchema schema() {
@@ -104,7 +119,7 @@ final class DigestGenerator {
   /** Returns the innermost field whose content has changed since it was digested. */
   Optional<String> changedField() throws IOException {
     for (var field : fields == null ? List.<DigestedField>of() : fields) {
-      var again = new DigestGenerator(mapper, schema, Long.MAX_VALUE, false);
+      var again = new DigestGenerator(mapper, schema, Long.MAX_VALUE, false, null);
       again.idDepth = field.idDepth();
       var part = field.part();
       if (again.digest(part.valueIn(field.owner()), part.type()) != field.digest()) {
@@ -136,7 +151,7 @@ final class DigestGenerator {
         yield ScalarHash.ofBytes(bytes);
       }
       case Map<?, ?> map -> ofEntries(map.entrySet(), declared);
-      case Collection<?> elements -> ofElements(elements, declared);
+      case Collection<?> elements -> ofElements(value, elements, declared);
       case Record record -> ofObject(record, declared);
       case Optional<?> optional -> digest(optional.orElse(null), contentOf(declared));
       case scala.Option<?> option ->
@@ -144,7 +159,7 @@ final class DigestGenerator {
       case scala.collection.Map<?, ?> map ->
           ofEntries(CollectionConverters.asJava(map).entrySet(), declared);
       case scala.collection.Iterable<?> elements ->
-          ofElements(CollectionConverters.asJava(elements), declared);
+          ofElements(value, CollectionConverters.asJava(elements), declared);
       // The address is omitted, because it is absent on the node that runs the actor.
       case ActorRef actor -> ScalarHash.ofText(actor.path().toStringWithoutAddress());
       case org.apache.pekko.actor.typed.ActorRef<?> actor ->
@@ -152,7 +167,7 @@ final class DigestGenerator {
       case JsonNode node -> ofJson(node);
       default ->
           value.getClass().isArray()
-              ? ofElements(elementsOfArray(value), declared)
+              ? ofElements(value, elementsOfArray(value), declared)
               : ofObject(value, declared);
     };
   }
@@ -168,15 +183,31 @@ final class DigestGenerator {
     return declared.getContentType() == null ? UNKNOWN : declared.getContentType();
   }
 
-  private long ofElements(Iterable<?> elements, JavaType declared) throws IOException {
-    var isOrdered = IS_SEQUENCE.get(declared.getRawClass());
+  private long ofElements(Object container, Iterable<?> elements, JavaType declared)
+      throws IOException {
     var content = contentOf(declared);
-    var digest = EMPTY;
+    var inOrder = EMPTY;
+    var inAnyOrder = EMPTY;
+    var count = 0;
     for (var element : elements) {
       var next = digest(element, content);
-      digest = isOrdered ? combine(digest, next) : digest + mix(next);
+      inOrder = combine(inOrder, next);
+      inAnyOrder += mix(next);
+      count++;
     }
-    return digest;
+    if (isSequence(declared.getRawClass())) {
+      return inOrder;
+    }
+    if (orders != null && count > 1 && keepsOrder(container)) {
+      orders.add(container, inAnyOrder, inOrder);
+    }
+    return inAnyOrder;
+  }
+
+  private static boolean keepsOrder(Object container) {
+    return isSequence(container.getClass())
+        || (container instanceof Queue<?> queue
+            && queue.spliterator().hasCharacteristics(Spliterator.ORDERED));
   }
 
   private long ofEntries(Iterable<? extends Map.Entry<?, ?>> entries, JavaType declared)
@@ -214,7 +245,7 @@ final class DigestGenerator {
       return digest;
     }
     if (node.isArray()) {
-      return ofElements(node, UNKNOWN);
+      return ofElements(node, node, UNKNOWN);
     }
     return node.isNull() || node.isPojo()
         ? EMPTY
@@ -262,7 +293,14 @@ final class DigestGenerator {
     var digest = EMPTY;
     for (var part : layout.parts()) {
       count(part.field().getName().length());
-      var next = digest(part.valueIn(value), part.type());
+      var content = part.valueIn(value);
+      var outerOrders = orders;
+      // A wrapper's equals may ignore the order, and a getter may copy a set into a new list.
+      if (orders != null && (layout.kind() == Kind.WRAPPER || part.isCopied(content, value))) {
+        orders = null;
+      }
+      var next = digest(content, part.type());
+      orders = outerOrders;
       digest += next == EMPTY ? 0 : combine(part.nameHash(), next);
       if (fields != null) {
         fields.add(new DigestedField(value, part, idDepth, next));
@@ -284,7 +322,7 @@ final class DigestGenerator {
         }
         yield digest;
       }
-      case Iterable<?> elements when !isOfPlatform -> ofElements(elements, UNKNOWN);
+      case Iterable<?> elements when !isOfPlatform -> ofElements(value, elements, UNKNOWN);
       default -> EMPTY;
     };
   }

@@ -62,6 +62,8 @@ public final class StateDigest {
   static final class Details {
     private final boolean recordsFields;
     private final List<DigestGenerator> generators = new ArrayList<>();
+    private @Nullable ListOrders orders;
+    private boolean isRestoring;
     private long migrations;
     private @Nullable Class<?> format;
 
@@ -104,9 +106,29 @@ public final class StateDigest {
   public static <S> Optional<StateFingerprint> fingerprint(S state, Digester<S> digester)
       throws IOException {
     var details = new Details(false);
+    var orders = new ListOrders(/* isRestoring= */ false);
+    details.orders = orders;
     return details.collect(state, digester).stream()
-        .mapToObj(digest -> new StateFingerprint(digest, details.shapes(state)))
+        .mapToObj(digest -> new StateFingerprint(digest, details.shapes(state), orders.digests()))
         .findAny();
+  }
+
+  /**
+   * Tells {@link ListOrders} about a state that has just been read from a snapshot, and returns the
+   * state.
+   *
+   * @param digester calls an {@code of} method without a size limit
+   */
+  public static <S> S restored(S state, Digester<S> digester) {
+    var details = new Details(false);
+    details.orders = new ListOrders(/* isRestoring= */ true);
+    details.isRestoring = true;
+    try {
+      details.collect(state, digester);
+    } catch (IOException | RuntimeException | StackOverflowError _) {
+      // A state that cannot be digested is not compared, but must remain readable.
+    }
+    return state;
   }
 
   /** Tells an enclosing call of {@link #fingerprint} which snapshot format computes the digest. */
@@ -175,8 +197,12 @@ public final class StateDigest {
       ObjectMapper mapper, JavaType root, JavaType declared, Object state, long maxSize)
       throws IOException {
     var details = DETAILS.isBound() ? DETAILS.get() : new Details(false);
-    var generator =
-        new DigestGenerator(mapper, StateSchema.of(root, mapper), maxSize, details.recordsFields);
+    var schema = StateSchema.of(root, mapper);
+    var orders = schema.mayHideLists() ? details.orders : null;
+    if (details.isRestoring && orders == null) {
+      return OptionalLong.empty();
+    }
+    var generator = new DigestGenerator(mapper, schema, maxSize, details.recordsFields, orders);
     details.generators.add(generator);
     try {
       return OptionalLong.of(generator.digestOfState(state, declared));

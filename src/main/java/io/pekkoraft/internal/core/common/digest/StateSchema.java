@@ -7,10 +7,12 @@ import com.fasterxml.jackson.databind.type.ResolvedRecursiveType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.pekkoraft.internal.core.common.util.ScalarHash;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ final class StateSchema {
 
   private final long shape;
   private boolean isImmutable = true;
+  private boolean mayHideLists;
 
   private StateSchema(JavaType root, @Nullable ObjectMapper mapper) {
     add(root, mapper);
@@ -68,6 +71,11 @@ final class StateSchema {
     return isImmutable;
   }
 
+  /** Returns true if a declared type admits both sequences and unordered collections. */
+  boolean mayHideLists() {
+    return mayHideLists;
+  }
+
   @Nullable ClassLayout declaredLayoutOf(Class<?> type) {
     return declared.get(type);
   }
@@ -78,6 +86,11 @@ final class StateSchema {
 
   private void add(JavaType type, @Nullable ObjectMapper mapper) {
     Class<?> raw = type.getRawClass();
+    mayHideLists |=
+        !DigestGenerator.isSequence(raw)
+            && (Queue.class.isAssignableFrom(raw)
+                || raw.isAssignableFrom(ArrayList.class)
+                || raw.isAssignableFrom(scala.collection.immutable.Seq.class));
     if (type.isContainerType() || type.isReferenceType() || ClassLayout.isOfPlatform(raw)) {
       isImmutable &=
           ScalarHash.isImmutableScalar(raw)

@@ -31,6 +31,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,6 +42,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -222,9 +224,7 @@ class StateFingerprintTest {
     for (var seed = 0; seed < 200; seed++) {
       var expected = of(world(seed, 0));
       var other = world(seed, seed + 1);
-      var bytes = new ByteArrayOutputStream();
-      format.write(other, bytes);
-      var read = format.read(new ByteArrayInputStream(bytes.toByteArray()));
+      var read = restored(other);
 
       assertThat(of(other)).as("seed %d", seed).isEqualTo(expected);
       assertThat(of(read)).as("seed %d, read back", seed).isEqualTo(expected);
@@ -241,6 +241,69 @@ class StateFingerprintTest {
           .as("field %d", field)
           .isTrue();
     }
+  }
+
+  private Object restored(Object state) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    format.write(state, bytes);
+    return format.read(new ByteArrayInputStream(bytes.toByteArray()));
+  }
+
+  record Slot<T>(T content) {}
+
+  record Line(Queue<String> queue, Collection<String> collection, Slot<List<String>> slot)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("the order of a list or a FIFO queue counts, whatever type its field declares")
+  void orderOfUndeclaredSequences() throws IOException {
+    var names = List.of("a", "b", "c");
+    for (var line :
+        List.<Function<List<String>, Line>>of(
+            it -> new Line(new LinkedList<>(it), null, null),
+            it -> new Line(new ArrayDeque<>(it), null, null),
+            it -> new Line(new ConcurrentLinkedQueue<>(it), null, null),
+            it -> new Line(null, new ArrayList<>(it), null),
+            it -> new Line(null, List.copyOf(it), null),
+            it -> new Line(null, null, new Slot<>(it)))) {
+      var state = line.apply(names);
+
+      assertThat(of(line.apply(names.reversed())).differsFrom(of(state))).as("%s", state).isTrue();
+      assertThat(of(restored(state)).differsFrom(of(state))).as("%s", state).isFalse();
+    }
+  }
+
+  @Test
+  @DisplayName("a restored list may have been a set, so it counts by content, and others by order")
+  void restoredLists() throws IOException {
+    var names = List.of("a", "b", "c");
+    var one = (Line) restored(new Line(null, new LinkedHashSet<>(names), null));
+    var other = (Line) restored(new Line(null, new LinkedHashSet<>(names.reversed()), null));
+    assertThat(of(one).differsFrom(of(other))).isFalse();
+    assertThat(of(one).differsFrom(of(new Line(null, List.of("a", "b"), null)))).isTrue();
+
+    var later = new Line(new ArrayDeque<>(List.of("x", "y")), one.collection(), null);
+    var neverRestored = new Line(new ArrayDeque<>(List.of("y", "x")), names, null);
+    assertThat(of(later).differsFrom(of(neverRestored))).isTrue();
+  }
+
+  static final class Crew implements CborSerializable {
+    private Collection<String> members;
+
+    public Collection<String> getMembers() {
+      return new ArrayList<>(members);
+    }
+  }
+
+  @Test
+  @DisplayName("the order of a list that a getter copies from a set does not count")
+  void copyingGetter() throws IOException {
+    var one = new Crew();
+    var other = new Crew();
+    one.members = new LinkedHashSet<>(List.of("a", "b"));
+    other.members = new LinkedHashSet<>(List.of("b", "a"));
+
+    assertThat(of(one).differsFrom(of(other))).isFalse();
   }
 
   /** An immutable class with a cache that Jackson stores, because it stores private fields. */
@@ -309,7 +372,8 @@ class StateFingerprintTest {
   @DisplayName("a fingerprint is the same in every JVM, because logs store it")
   void stable() throws IOException {
     assertThat(of(new Running(List.of("a", "b"))))
-        .isEqualTo(new StateFingerprint(5571928703597413049L, Map.of(0L, 995920042719219374L)));
+        .isEqualTo(
+            new StateFingerprint(5571928703597413049L, Map.of(0L, 995920042719219374L), Map.of()));
   }
 
   @Test

@@ -129,7 +129,11 @@ class RaftSerializerTest {
         new PeerMessage.SnapshotRequest(P1, TERM, LogIndex.of(7), INCARNATION),
         new PeerMessage.ReleaseLog(P1, TERM, LogIndex.of(70_002)),
         new PeerMessage.StateReport(
-            P1, TERM, INCARNATION, LogIndex.of(70_002), new StateFingerprint(-7, Map.of(-3L, 4L))),
+            P1,
+            TERM,
+            INCARNATION,
+            LogIndex.of(70_002),
+            new StateFingerprint(-7, Map.of(-3L, 4L), Map.of(5L, -6L))),
         new PeerMessage.LeadershipRequest(P1, TERM),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),

@@ -177,7 +177,7 @@ final class StateDigestComparison {
   }
 
   private static boolean agree(StateReport one, StateReport other) {
-    return one.fingerprint().digest() == other.fingerprint().digest();
+    return one.fingerprint().agreesWith(other.fingerprint());
   }
 
   private static boolean differ(StateReport one, StateReport other) {

@@ -76,7 +76,10 @@ public final class StateFingerprints implements PeerFeature {
       return;
     }
     long timers = applier.runtime().timers().digest();
-    waiting.add(ofState -> callback.accept(ofState.map(it -> it.plus(timers))));
+    // A copy of the state may hold a list where the state itself holds a set.
+    var isCopy = frozen != applier.machineState();
+    waiting.add(ofState ->
+        callback.accept(ofState.map(it -> (isCopy ? it.withoutOrders() : it).plus(timers))));
     snapshots
         .workers()
         .writer()

@@ -18,15 +18,16 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class StateCheckTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
@@ -118,5 +119,47 @@ class StateCheckTest {
       transferLeadership(group.admin(), peer);
       assertThat(await(group.read(new Total()))).isEqualTo(15);
     }
+  }
+
+  record Waiting(Queue<Long> queue) implements CborSerializable {}
+
+  private static final class Enqueuing extends StateMachine<Waiting> {
+    private final List<Long> order;
+
+    private Enqueuing(List<Long> order) {
+      this.order = order;
+    }
+
+    @Override
+    public Waiting emptyState() {
+      return new Waiting(new ArrayDeque<>());
+    }
+
+    @Override
+    public CommandHandler<Waiting> commandHandler() {
+      return (_, _, _) -> Effect().persist(new Waiting(new ArrayDeque<>(order))).thenReply(0L);
+    }
+  }
+
+  @Test
+  @DisplayName("a peer whose queue has another order is quarantined")
+  void orderOfQueue() throws Exception {
+    var quarantined = kit.<RaftEvent.StateQuarantined>createTestProbe();
+    kit.system()
+        .eventStream()
+        .tell(new EventStream.Subscribe<>(RaftEvent.StateQuarantined.class, quarantined.getRef()));
+    var created = new AtomicInteger();
+    var group =
+        RaftGroup.spawn(
+            kit.system(),
+            "queue",
+            PeerId.setOf("q1", "q2", "q3"),
+            () ->
+                new Enqueuing(created.getAndIncrement() == 3 ? List.of(1L, 2L) : List.of(2L, 1L)));
+
+    await(group.propose(new Add(1, false)));
+
+    assertThat(quarantined.receiveMessage(Duration.ofSeconds(30)).peer())
+        .isIn(group.admin().peers());
   }
 }

@@ -79,10 +79,10 @@ class StateDigestComparisonTest {
   @Test
   @DisplayName("a peer whose state classes have other fields is not outvoted")
   void otherRelease() {
-    add(LEADER, at(5), new StateFingerprint(DIGEST_A, Map.of(1L, 1L)));
-    add(P2, at(5), new StateFingerprint(DIGEST_A, Map.of(1L, 1L)));
+    add(LEADER, at(5), new StateFingerprint(DIGEST_A, Map.of(1L, 1L), Map.of()));
+    add(P2, at(5), new StateFingerprint(DIGEST_A, Map.of(1L, 1L), Map.of()));
 
-    assertThat(add(P3, at(5), new StateFingerprint(DIGEST_B, Map.of(1L, 2L)))).isEmpty();
+    assertThat(add(P3, at(5), new StateFingerprint(DIGEST_B, Map.of(1L, 2L), Map.of()))).isEmpty();
     assertThat(decide(Duration.ZERO)).isEmpty();
   }
 
