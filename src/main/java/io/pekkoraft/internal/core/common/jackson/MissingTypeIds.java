@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The subtype is therefore deduced from the stored fields. If the fields fit several subtypes,
  * the read fails. To keep new data unambiguous, the {@code defaultImpl} is written with its id even
- * if it has no such property.
+ * if it has no such property, and with a null id even if {@code @JsonInclude} omits nulls.
  */
 public final class MissingTypeIds extends NopAnnotationIntrospector {
   /** Set for each applied command, for which binding a {@code ScopedValue} would be too slow. */
@@ -157,13 +157,21 @@ public final class MissingTypeIds extends NopAnnotationIntrospector {
     @Override
     public WritableTypeId writeTypePrefix(JsonGenerator out, WritableTypeId id) throws IOException {
       var type = id.forValue.getClass();
-      if (type == defaultImpl
-          && !written.of(type).types().containsKey(_typePropertyName)
-          && !hasIdGetter(type, _typePropertyName)
-          && subtypes.stream().anyMatch(it -> hasIdGetter(it.getType(), _typePropertyName))) {
+      if (type != defaultImpl
+          || subtypes.stream().noneMatch(it -> hasIdGetter(it.getType(), _typePropertyName))) {
+        return super.writeTypePrefix(out, id);
+      }
+      var property = written.of(type).writers().get(_typePropertyName);
+      if (property == null) {
         id.include = WritableTypeId.Inclusion.METADATA_PROPERTY;
       }
-      return super.writeTypePrefix(out, id);
+      var prefix = super.writeTypePrefix(out, id);
+      if (property != null
+          && property.willSuppressNulls()
+          && property.getMember().getValue(id.forValue) == null) {
+        out.writeNullField(_typePropertyName);
+      }
+      return prefix;
     }
   }
 

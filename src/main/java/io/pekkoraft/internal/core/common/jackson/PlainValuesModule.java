@@ -106,6 +106,7 @@ public final class PlainValuesModule extends SimpleModule {
     context.addAbstractTypeResolver(new OrderedCollections());
     context.addBeanSerializerModifier(new RecordGetters(application));
     context.appendAnnotationIntrospector(new TimeZones());
+    context.addBeanSerializerModifier(new UtcTimes());
     var written = new WrittenFields(context.getOwner());
     context.insertAnnotationIntrospector(new MissingTypeIds(application.annotations(), written));
     RenamedFields.addTo(context, written);

@@ -1,32 +1,31 @@
 package io.pekkoraft.internal.core.common.jackson;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.Module;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
-import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.databind.deser.ValueInstantiator;
+import com.fasterxml.jackson.databind.deser.impl.PropertyValueBuffer;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * Rejects a stored object that has a field which its class does not know, and also lacks a field
@@ -34,21 +33,19 @@ import org.jspecify.annotations.Nullable;
  * replace with 0 or null.
  *
  * <p>Two cases need more evidence, because unchanged or merely reduced classes have them too. A
- * field that {@code @JsonInclude} may omit counts as lacking only if an unknown value of its kind
- * is stored in its place. A stored name that the class has only as a getter counts as unknown only
+ * field that {@code @JsonInclude} may omit counts as lacking only if it could be read from an
+ * unknown field's value. A stored name that the class has only as a getter counts as unknown only
  * if the getter no longer returns the stored value.
  *
  * <p>Recording the fields of every object would slow down each read. A read therefore only notices
  * whether any field was unknown. If so, the data is read again with a {@linkplain #checkingCopyOf
- * checking mapper}.
+ * checking mapper}. So is all data with a {@code @JsonUnwrapped} property, whose unknown fields
+ * Jackson does not report.
  */
 public final class RenamedFields {
   /** Counts the thread's unknown fields, which is cheaper than binding a value for each read. */
   private static final ThreadLocal<long[]> UNKNOWN_COUNT =
       ThreadLocal.withInitial(() -> new long[1]);
-
-  /** The unknown fields of the object that a checking mapper is reading. */
-  private static final ScopedValue<Map<String, JsonNode>> UNKNOWN = ScopedValue.newInstance();
 
   private RenamedFields() {}
 
@@ -91,15 +88,11 @@ public final class RenamedFields {
               String name)
               throws IOException {
             var names = written.of(bean instanceof Class<?> it ? it : bean.getClass());
-            if (!isForeign(name, names) && !mayBeFormerField(name, in.currentToken(), names)) {
+            if (!names.isForeign(name) && !mayBeFormerField(name, in.currentToken(), names)) {
               return false;
             }
             UNKNOWN_COUNT.get()[0]++;
-            if (!UNKNOWN.isBound()) {
-              return false;
-            }
-            UNKNOWN.get().put(name, context.readTree(in));
-            return true;
+            return RenameDetector.recordUnknown(name, in, context);
           }
         });
     context.addBeanDeserializerModifier(
@@ -111,14 +104,58 @@ public final class RenamedFields {
             if (!config.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)) {
               builder.setIgnoreUnknownProperties(false);
             }
+            if (hasUnwrappedProperty(config, bean)) {
+              builder.setValueInstantiator(new CountingAsUnknown(builder.getValueInstantiator()));
+            }
             return builder;
+          }
+        });
+    context.insertAnnotationIntrospector(
+        new NopAnnotationIntrospector() {
+          /** Disables {@code ignoreUnknown} on a property, for the same reason as on a class. */
+          @Override
+          public JsonIgnoreProperties.Value findPropertyIgnoralByName(
+              MapperConfig<?> config, Annotated annotated) {
+            var ignored = annotated.getAnnotation(JsonIgnoreProperties.class);
+            return ignored != null
+                    && ignored.ignoreUnknown()
+                    && annotated instanceof AnnotatedMember
+                    && config instanceof DeserializationConfig reading
+                    && !reading.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                ? JsonIgnoreProperties.Value.from(ignored).withoutIgnoreUnknown().withoutMerge()
+                : JsonIgnoreProperties.Value.empty();
           }
         });
   }
 
-  /** A class also writes names that it does not read, such as those of getters and type ids. */
-  private static boolean isForeign(String name, WrittenFields.Names written) {
-    return !name.startsWith("@") && !written.possible().contains(name);
+  private static boolean hasUnwrappedProperty(DeserializationConfig config, BeanDescription bean) {
+    return Stream.of(bean.getClassInfo().fields(), bean.getClassInfo().memberMethods())
+        .flatMap(members -> StreamSupport.stream(members.spliterator(), false))
+        .anyMatch(
+            it -> config.getAnnotationIntrospector().findUnwrappingNameTransformer(it) != null);
+  }
+
+  /** Counts an unknown field for each object that it creates, so that the object is checked. */
+  private static final class CountingAsUnknown extends ValueInstantiator.Delegating {
+    CountingAsUnknown(ValueInstantiator original) {
+      super(original);
+    }
+
+    @Override
+    public Object createUsingDefault(DeserializationContext context) throws IOException {
+      UNKNOWN_COUNT.get()[0]++;
+      return super.createUsingDefault(context);
+    }
+
+    @Override
+    public Object createFromObjectWith(
+        DeserializationContext context,
+        SettableBeanProperty[] properties,
+        PropertyValueBuffer values)
+        throws IOException {
+      UNKNOWN_COUNT.get()[0]++;
+      return super.createFromObjectWith(context, properties, values);
+    }
   }
 
   /** Returns true if the name is that of a getter, and another field could hold its value. */
@@ -139,148 +176,11 @@ public final class RenamedFields {
           public JsonDeserializer<?> modifyDeserializer(
               DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> original) {
             return original instanceof BeanDeserializerBase
-                ? new CheckingDeserializer(original, written, mapper)
+                ? new RenameDetector(
+                    original, written, mapper, bean.findAnySetterAccessor() != null)
                 : original;
           }
         });
     return mapper.copy().registerModule(module);
-  }
-
-  private static final class CheckingDeserializer extends DelegatingDeserializer {
-    private final WrittenFields written;
-    private final ObjectMapper mapper;
-
-    CheckingDeserializer(JsonDeserializer<?> original, WrittenFields written, ObjectMapper mapper) {
-      super(original);
-      this.written = written;
-      this.mapper = mapper;
-    }
-
-    @Override
-    protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> original) {
-      return new CheckingDeserializer(original, written, mapper);
-    }
-
-    @Override
-    public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
-        throws IOException {
-      var recorder = new NameRecorder(in);
-      var unknown = new LinkedHashMap<String, JsonNode>();
-      var value =
-          ScopedValue.where(UNKNOWN, unknown).call(() -> super.deserialize(recorder, context));
-      if (value != null && !unknown.isEmpty() && _delegatee instanceof BeanDeserializerBase bean) {
-        // The lookup resolves aliases.
-        var stored =
-            recorder.names.stream()
-                .map(it -> bean.findProperty(it) == null ? it : bean.findProperty(it).getName())
-                .toList();
-        var declared = new ArrayList<>(written.of(value.getClass()).types().keySet());
-        declared.removeIf(it -> bean.findProperty(it) == null);
-        requireNoRename(value, unknown, stored, declared);
-      }
-      return value;
-    }
-
-    private void requireNoRename(
-        Object value, Map<String, JsonNode> unknown, List<String> stored, List<String> declared) {
-      var names = written.of(value.getClass());
-      var former = new LinkedHashSet<String>();
-      var missing = new LinkedHashSet<String>();
-      for (var field : declared.stream().filter(it -> !stored.contains(it)).toList()) {
-        unknown.forEach((name, content) -> {
-          var fits = names.mayHold(field, content.asToken());
-          var isRename =
-              names.certain().contains(field)
-                  ? isForeign(name, names) || (fits && !stillReturns(value, name, content))
-                  : fits
-                      && isForeign(name, names)
-                      && !names.recordGetters().contains(name)
-                      && countBefore(name, stored, declared)
-                          == countBefore(field, declared, stored);
-          if (isRename) {
-            former.add(name);
-            missing.add(field);
-          }
-        });
-      }
-      if (!missing.isEmpty()) {
-        throw renamed(value.getClass(), List.copyOf(former), List.copyOf(missing));
-      }
-    }
-
-    /** Returns the position of a name among the names that both lists have. */
-    private static long countBefore(String name, List<String> names, List<String> others) {
-      return names.stream().takeWhile(it -> !it.equals(name)).filter(others::contains).count();
-    }
-
-    private boolean stillReturns(Object value, String getter, JsonNode stored) {
-      try {
-        return stored.equals(mapper.readTree(mapper.writeValueAsBytes(value)).get(getter));
-      } catch (IOException getterFails) {
-        return false;
-      }
-    }
-  }
-
-  private static AmbiguousDataException renamed(
-      Class<?> type, List<String> unknown, List<String> missing) {
-    var stored =
-        unknown.stream()
-            .map(it -> new String(JsonStringEncoder.getInstance().quoteAsString(it)))
-            .toList();
-    return new AmbiguousDataException(
-        String.format(
-            Locale.ROOT,
-            "The stored data of %s has the unknown fields %s, and lacks the fields %s. If a field"
-                + " was renamed, annotate it with its former name, as in @JsonAlias(\"%s\"), or"
-                + " write a JacksonMigration. If the stored field is obsolete, annotate the class"
-                + " with @JsonIgnoreProperties(\"%4$s\").",
-            type.getName(),
-            stored,
-            missing,
-            stored.getFirst()));
-  }
-
-  /** Records the field names of the object in which the parser is when the recorder is created. */
-  private static final class NameRecorder extends JsonParserDelegate {
-    final List<String> names = new ArrayList<>();
-    private int depth;
-
-    NameRecorder(JsonParser in) throws IOException {
-      super(in);
-      if (in.hasToken(JsonToken.FIELD_NAME)) {
-        names.add(in.currentName());
-      }
-    }
-
-    @Override
-    public @Nullable JsonToken nextToken() throws IOException {
-      var token = delegate.nextToken();
-      if (token == JsonToken.FIELD_NAME && depth == 0) {
-        names.add(delegate.currentName());
-      } else if (token != null) {
-        depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
-      }
-      return token;
-    }
-
-    @Override
-    public @Nullable String nextFieldName() throws IOException {
-      return nextToken() == JsonToken.FIELD_NAME ? currentName() : null;
-    }
-
-    @Override
-    public @Nullable JsonToken nextValue() throws IOException {
-      var token = nextToken();
-      return token == JsonToken.FIELD_NAME ? nextToken() : token;
-    }
-
-    @Override
-    public JsonParser skipChildren() throws IOException {
-      if (hasToken(JsonToken.START_OBJECT) || hasToken(JsonToken.START_ARRAY)) {
-        depth--;
-      }
-      return super.skipChildren();
-    }
   }
 }

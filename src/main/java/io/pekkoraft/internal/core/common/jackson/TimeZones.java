@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,17 @@ public final class TimeZones extends NopAnnotationIntrospector {
     return value instanceof ZonedDateTime time
         ? time.withZoneSameInstant(time.getZone().normalized())
         : value;
+  }
+
+  /** Returns true if the format reads a time of this class in UTC back with another zone. */
+  static boolean losesUtc(JsonFormat.Value format, Class<?> type) {
+    if (!format.hasPattern() || !format.hasTimeZone()) {
+      return false;
+    }
+    var adjusts = format.getFeature(JsonFormat.Feature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+    return !Boolean.TRUE.equals(adjusts)
+        && (type == ZonedDateTime.class
+            || !format.getTimeZone().toZoneId().normalized().equals(ZoneOffset.UTC));
   }
 
   /**

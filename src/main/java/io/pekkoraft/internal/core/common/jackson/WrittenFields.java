@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import com.fasterxml.jackson.databind.util.NameTransformer;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -19,18 +20,25 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class WrittenFields {
   /**
-   * The field names of one class.
+   * The field names of one class, including those of its {@code @JsonUnwrapped} properties.
    *
    * @param possible the names that may be written
    * @param certain the names that are written for every instance
    * @param recordGetters the names that {@link RecordGetters} decides on
    * @param types the types of the properties, in the order in which they are written
+   * @param writers the writers of the properties and of the record's getters
    */
   record Names(
       Set<String> possible,
       Set<String> certain,
       Set<String> recordGetters,
-      Map<String, JavaType> types) {
+      Map<String, JavaType> types,
+      Map<String, BeanPropertyWriter> writers) {
+
+    /** A class also writes names that it does not read, such as those of getters and type ids. */
+    boolean isForeign(String name) {
+      return !name.startsWith("@") && !possible.contains(name);
+    }
 
     /** Returns false if the type of the property rules out a value that starts with the token. */
     boolean mayHold(String name, JsonToken token) {
@@ -72,36 +80,55 @@ final class WrittenFields {
             new LinkedHashSet<>(),
             new LinkedHashSet<>(),
             new LinkedHashSet<>(),
+            new LinkedHashMap<>(),
             new LinkedHashMap<>());
     var annotations = mapper.getSerializationConfig().introspectClassAnnotations(type);
     var typeInfo = annotations.getClassAnnotations().get(JsonTypeInfo.class);
     if (typeInfo != null) {
       result.possible().add(typeInfo.property());
     }
+    addProperties(type, NameTransformer.NOP, new LinkedHashSet<>(), result);
+    return result;
+  }
+
+  private void addProperties(
+      Class<?> type, NameTransformer prefix, Set<Class<?>> enclosing, Names names) {
+    if (!enclosing.add(type)) {
+      return;
+    }
     try {
       if (mapper.getSerializerProviderInstance().findValueSerializer(type)
           instanceof BeanSerializerBase bean) {
-        bean.properties().forEachRemaining(it -> add((BeanPropertyWriter) it, result));
+        bean.properties()
+            .forEachRemaining(it -> add((BeanPropertyWriter) it, prefix, enclosing, names));
       }
     } catch (JsonMappingException notWritable) {
       // A class that is only read, such as a builder, needs no valid serializer.
     }
-    return result;
+    enclosing.remove(type);
   }
 
-  private static void add(BeanPropertyWriter writer, Names names) {
+  private void add(
+      BeanPropertyWriter writer, NameTransformer prefix, Set<Class<?>> enclosing, Names names) {
+    var name = prefix.transform(writer.getName());
+    names.writers().put(name, writer);
     if (writer instanceof RecordGetters.Getter getter) {
-      names.recordGetters().add(writer.getName());
+      names.recordGetters().add(name);
       if (getter.isAlwaysNeeded()) {
-        names.possible().add(writer.getName());
+        names.possible().add(name);
       }
       return;
     }
-    names.possible().add(writer.getName());
-    if (!writer.isVirtual() && !writer.isUnwrapping()) {
-      names.types().put(writer.getName(), writer.getType());
+    names.possible().add(name);
+    if (writer.isUnwrapping()) {
+      var annotations = mapper.getSerializationConfig().getAnnotationIntrospector();
+      var inner = annotations.findUnwrappingNameTransformer(writer.getMember());
+      var chained = inner == null ? prefix : NameTransformer.chainedTransformer(prefix, inner);
+      addProperties(writer.getType().getRawClass(), chained, enclosing, names);
+    } else if (!writer.isVirtual()) {
+      names.types().put(name, writer.getType());
       if (!new Inclusion(writer).mayOmit()) {
-        names.certain().add(writer.getName());
+        names.certain().add(name);
       }
     }
   }

@@ -100,12 +100,13 @@ final class AnnotatedValues {
   }
 
   private Property property(int depth) {
-    return switch (random.nextInt(depth == 0 ? 3 : 12)) {
+    return switch (random.nextInt(depth == 0 ? 3 : 13)) {
       case 0, 1 -> scalar();
       case 2, 3 -> time();
       case 4, 5 -> container(property(depth - 1));
       case 6, 7 -> bean(property(depth - 1));
       case 8 -> openClass();
+      case 9 -> defaultSubtype(property(depth - 1));
       default -> hierarchy(property(depth - 1));
     };
   }
@@ -142,10 +143,20 @@ final class AnnotatedValues {
             "shape = JsonFormat.Shape.NUMBER",
             "pattern = \"yyyy-MM-dd HH:mm:ssXXX\"",
             "pattern = \"yyyy-MM-dd HH:mm:ssXXX\", shape = JsonFormat.Shape.STRING",
-            "pattern = \"yyyy-MM-dd HH:mm:ss\", timezone = \"UTC\"");
+            converting(),
+            converting(),
+            converting());
     return format.isEmpty()
         ? time
         : new Property("@JsonFormat(" + format + ")", time.type(), time.value());
+  }
+
+  private String converting() {
+    return "pattern = \"yyyy-MM-dd HH:mm:ss%s\", timezone = \"%s\"%s"
+        .formatted(
+            pick("", "XXX", " VV"),
+            pick("UTC", "Europe/Berlin"),
+            pick("", ", shape = JsonFormat.Shape.STRING"));
   }
 
   private Property container(Property element) {
@@ -274,6 +285,42 @@ final class AnnotatedValues {
     }
     var value = "new %s(%s)".formatted(subtypes.get(pick(0, 1, 1)), content.value());
     return new Property(isOnProperty ? annotations : "", name, value);
+  }
+
+  /** Declares two subtypes with the same content, of which the default one may lack its id. */
+  private Property defaultSubtype(Property content) {
+    var name = "Entry" + names++;
+    var id = pick("null", "null", "\"A\"");
+    var template =
+        """
+        @JsonTypeInfo(use = Id.NAME, property = "type", include = As.EXISTING_PROPERTY,
+            defaultImpl = $NA.class, visible = $V)
+        @JsonSubTypes({@JsonSubTypes.Type(value = $NA.class, name = "A"),
+            @JsonSubTypes.Type(value = $NB.class, name = "B")}) interface $N {}
+        record $NB($P value) implements $N { public String getType() { return "B"; } }
+        """
+            + pick(
+                "record $NA($P value, $I String type) implements $N { $NA($T it) { this(it, $D); }"
+                    + " }",
+                "$I record $NA(String type, $P value) implements $N { $NA($T it) { this($D, it); }"
+                    + " }",
+                "$I record $NA($P value) implements $N { public String getType() { return $D; } }",
+                "record $NA($P value) implements $N {}");
+    declare(
+        "%s",
+        template
+            .replace("$V", pick("true", "false"))
+            .replace(
+                "$I",
+                pick(
+                    "",
+                    "@JsonInclude(JsonInclude.Include.NON_NULL)",
+                    "@JsonInclude(JsonInclude.Include.NON_EMPTY)"))
+            .replace("$D", id)
+            .replace("$P", content.annotations() + " " + content.type())
+            .replace("$T", content.type())
+            .replace("$N", name));
+    return new Property(name, "new %s%s(%s)".formatted(name, pick("A", "A", "B"), content.value()));
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.

@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -27,8 +30,11 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.time.DayOfWeek;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -221,17 +227,140 @@ class StoredValuesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {OWN, JACKSON_CBOR})
-  @DisplayName("a field that may be omitted counts as renamed if a like value is in its place")
+  @DisplayName("a field that may be omitted counts as renamed if it could hold an unknown value")
   void renamedOmittableField(int serializer) throws IOException {
-    assertThatThrownBy(() -> read(serializer, Sparse.class, "{'owner':'a','balance':42}"))
-        .hasMessageContainingAll("[cents]", "@JsonAlias(\"balance\")");
+    for (var renamed :
+        List.of("{'owner':'a','balance':42}", "{'owner':'a','note':'n','balance':42}")) {
+      assertThatThrownBy(() -> read(serializer, Sparse.class, renamed))
+          .hasMessageContainingAll(
+              "[cents]", "@JsonAlias(\"balance\")", "@JsonIgnoreProperties(\"balance\")");
+    }
     for (var removed :
-        List.of(
-            "{'owner':'a','gone':'text','note':'n'}",
-            "{'owner':'a','gone':null,'note':'n'}",
-            "{'owner':'a','note':'n','gone':42}")) {
+        List.of("{'owner':'a','gone':'text','note':'n'}", "{'owner':'a','gone':null,'note':'n'}")) {
       assertThat(read(serializer, Sparse.class, removed)).isEqualTo(new Sparse("a", null, "n"));
     }
+  }
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Plan(Instant due, DayOfWeek day, List<Long> ids) implements CborSerializable {}
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("a field may be removed if no omitted field can be read from its value")
+  void removedBesideOmittedField(int serializer) throws IOException {
+    for (var gone : List.of("'text'", "['text']", "{'a':1}")) {
+      assertThat(read(serializer, Plan.class, "{'gone':" + gone + "}"))
+          .isEqualTo(new Plan(null, null, null));
+    }
+    assertThatThrownBy(() -> read(serializer, Plan.class, "{'gone':'MONDAY'}"))
+        .hasMessageContaining("[day]");
+  }
+
+  record Tagged(
+      @JsonTypeInfo(use = NAME, property = "kind", visible = true)
+          @JsonSubTypes(@JsonSubTypes.Type(value = Sparse.class, name = "sparse"))
+          Object content)
+      implements CborSerializable {}
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("a type id that a property declares is not taken for an omitted field's former name")
+  void visibleTypeId(int serializer) throws IOException {
+    assertThat(read(serializer, Tagged.class, "{'content':{'kind':'sparse','cents':1}}"))
+        .isEqualTo(new Tagged(new Sparse(null, 1L, null)));
+  }
+
+  record Holding(@JsonIgnoreProperties(value = "old", ignoreUnknown = true) List<Account> accounts)
+      implements CborSerializable {}
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("ignoreUnknown on a property hides no rename")
+  void ignoreUnknownOnProperty(int serializer) throws IOException {
+    assertThatThrownBy(
+            () -> read(serializer, Holding.class, "{'accounts':[{'owner':'a','balance':42}]}"))
+        .hasMessageContainingAll("[cents]", "@JsonAlias(\"balance\")");
+    assertThat(read(serializer, Holding.class, "{'accounts':[{'owner':'a','old':42}]}"))
+        .isEqualTo(new Holding(List.of(new Account("a", 0))));
+  }
+
+  record Flat(long id, @JsonUnwrapped Account account, @JsonUnwrapped(prefix = "x_") Grown extra)
+      implements CborSerializable {}
+
+  @JsonIgnoreProperties("gone")
+  static final class Flatter implements CborSerializable {
+    @JsonUnwrapped Aliased aliased;
+
+    @JsonUnwrapped(prefix = "a_")
+    Middle middle;
+  }
+
+  static final class Middle {
+    long id;
+
+    @JsonUnwrapped(prefix = "b_")
+    Mutable inner;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("a rename is found inside and beside an unwrapped object")
+  void renamedUnwrappedField(int serializer) {
+    var flat = "{'id':1,'owner':'a','cents':2,'x_cents':300,'x_limit':4}";
+    for (var field : List.of("id", "cents", "x_limit")) {
+      assertThatThrownBy(() -> read(serializer, Flat.class, flat.replace("'" + field, "'former")))
+          .hasMessageContainingAll("[" + field + "]", "@JsonAlias(\"former\")");
+    }
+    var nested = "{'cents':1,'a_id':2,'a_b_owner':'a','a_b_balance':3}";
+    assertThatThrownBy(() -> read(serializer, Flatter.class, nested))
+        .hasMessageContainingAll("[a_b_balance]", "[a_b_cents]");
+  }
+
+  record Prefixed(@JsonUnwrapped(prefix = "a_") Aliased inner) implements CborSerializable {}
+
+  record PrefixedAlias(@JsonUnwrapped(prefix = "a_") FullAlias inner) implements CborSerializable {}
+
+  record FullAlias(@JsonAlias("a_balance") long cents) {}
+
+  @Test
+  @DisplayName("under a prefix, only the alias that the error names opens the data")
+  void aliasUnderPrefix() throws IOException {
+    assertThatThrownBy(() -> read(OWN, Prefixed.class, "{'a_balance':42}"))
+        .hasMessageContaining("@JsonAlias(\"a_balance\")");
+    assertThat(read(OWN, PrefixedAlias.class, "{'a_balance':42}"))
+        .isEqualTo(new PrefixedAlias(new FullAlias(42)));
+  }
+
+  static final class Extensible implements CborSerializable {
+    @JsonUnwrapped Sparse sparse;
+    final transient Map<String, Object> others = new TreeMap<>();
+
+    @JsonAnySetter
+    void put(String name, Object value) {
+      others.put(name, value);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {OWN, JACKSON_CBOR})
+  @DisplayName("with unwrapped objects, fields may be added, removed, aliased or ignored")
+  void changedUnwrappedFields(int serializer) throws IOException {
+    for (var stored :
+        List.of(
+            "{'id':1,'owner':'a','cents':2,'x_cents':300,'x_euros':3}",
+            "{'id':1,'gone':1,'owner':'a','cents':2,'x_cents':300,'x_limit':4}")) {
+      assertThat(read(serializer, Flat.class, stored))
+          .hasFieldOrPropertyWithValue("extra.cents", 300L);
+    }
+    for (var stored :
+        List.of(
+            "{'balance':1,'a_id':2,'a_b_owner':'a','a_b_cents':3,'removed':4}",
+            "{'cents':1,'gone':2}")) {
+      assertThat(read(serializer, Flatter.class, stored))
+          .hasFieldOrPropertyWithValue("aliased", new Aliased(1));
+    }
+    assertThat(read(serializer, Extensible.class, "{'other':'text'}"))
+        .hasFieldOrPropertyWithValue("others", Map.of("other", "text"));
   }
 
   record OwnBinding(long cents) {}
