@@ -13,8 +13,12 @@ import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
+import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.TimerChange;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
@@ -32,6 +36,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -39,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -122,6 +128,72 @@ class ChangedValueTest {
             () -> new ClientMessageFormat(SerializationExtension.get(kit.system())).write(request))
         .hasMessageContaining(CHANGE);
     assertThat(await(group.propose(new Order(new Line())))).isEqualTo(1);
+  }
+
+  record Sell() implements Command<Order>, CborSerializable {}
+
+  record GetLines() implements Query<List<Line>>, CborSerializable {}
+
+  /** Counts its commands, and returns and publishes values that would lose their discount. */
+  private static final class Sales extends StateMachine<Long> {
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      var order = new Order(new Discounted());
+      return (context, count, command) ->
+          command instanceof Sell
+              ? Effect().persist(count + 1).thenPublish(order).thenReply(order)
+              : Effect().persist(count).thenReply(count);
+    }
+
+    @Override
+    public QueryHandler<Long> queryHandler() {
+      return (count, query) -> List.of(new Discounted());
+    }
+  }
+
+  @Test
+  @DisplayName("a caller gets an error that names the field, and the command takes effect")
+  void result() throws Exception {
+    var group = RaftGroup.spawn(kit.system(), "results", Set.of(PEER), Sales::new);
+
+    for (var reply :
+        List.of(group.propose(new Sell()), RaftClient.start(group).propose(new Sell()))) {
+      assertThatThrownBy(() -> await(reply))
+          .hasCauseInstanceOf(ResultLost.class)
+          .hasMessageContaining(CHANGE);
+    }
+    assertThatThrownBy(() -> await(group.read(new GetLines())))
+        .hasCauseInstanceOf(ResultLost.class)
+        .hasMessageContaining("[] changes from Discounted to Line");
+    assertThat(await(group.propose(new Order(new Line())))).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("a subscriber gets an error that names the field")
+  void publishedValue() {
+    var group = RaftGroup.spawn(kit.system(), "published", Set.of(PEER), Sales::new);
+    var next = group.subscribe(Order.class).runWith(Sink.head(), kit.system());
+    group.propose(new Sell());
+
+    assertThatThrownBy(() -> await(next))
+        .hasCauseInstanceOf(SubscriptionFailed.class)
+        .hasMessageContaining(CHANGE);
+  }
+
+  @Test
+  @DisplayName("a result is also checked inside Pekko's wrappers")
+  void wrappedResult() {
+    var order = new Order(new Discounted());
+
+    for (var result : List.of(Optional.of(order), StatusReply.success(order))) {
+      assertThatThrownBy(() -> commandCodec().encodeResult(result, Sell.class))
+          .hasMessageContaining(CHANGE);
+    }
   }
 
   @Test
@@ -289,6 +361,21 @@ class ChangedValueTest {
     assertThat(codec.decode(codec.encodeAsync(opened).join())).isEqualTo(opened);
     assertThat(codec.encodeAsync(new Opened(ZonedDateTime.parse("2030-01-01T10:00Z[UTC]"))))
         .isCompleted();
+  }
+
+  record Closed(
+      @JsonFormat(pattern = "yyyy-MM-dd HH:mm", timezone = "Europe/Berlin") ZonedDateTime at)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("a format that converts to another zone keeps a time in that zone, and one in UTC")
+  void formatInOtherZone() {
+    var codec = new PayloadCodec(kit.system());
+    for (var time : List.of("2030-01-01T10:00+01:00[Europe/Berlin]", "2030-01-01T09:00Z")) {
+      var closed = new Closed(ZonedDateTime.parse(time));
+
+      assertThat(codec.decode(codec.encodeAsync(closed).join())).isEqualTo(closed);
+    }
   }
 
   @Test

@@ -88,10 +88,17 @@ public final class RoundTrip {
       Serializer serializer, Object written, Supplier<@Nullable Object> readBack)
       throws RoundTripException {
     if (serializer instanceof CborValueSerializer own && !own.losslessTypes().isKept(written)) {
-      var difference = ReadBackComparison.differenceOfValue(serializer, written, readBack.get());
-      if (difference.isPresent()) {
-        throw changed(written, difference.get());
-      }
+      requireSameValue(own, written, readBack.get());
+    }
+  }
+
+  /** Performs the comparison of {@link #requireKept}, whatever the class of the value. */
+  public static void requireSameValue(
+      CborValueSerializer serializer, Object written, @Nullable Object read)
+      throws RoundTripException {
+    var difference = ReadBackComparison.differenceOfValue(serializer, written, read);
+    if (difference.isPresent()) {
+      throw changed(written, difference.get());
     }
   }
 
@@ -164,7 +171,8 @@ public final class RoundTrip {
               + GUIDE,
           cause);
     }
-    return failure(value, "can't be serialized: " + describe(value, cause), cause);
+    return find(RoundTripException.class, cause)
+        .orElseGet(() -> failure(value, "can't be serialized: " + describe(value, cause), cause));
   }
 
   /**

@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -99,6 +100,7 @@ public final class LosslessTypes {
 
   private final ObjectMapper mapper;
   private final Map<Class<?>, Boolean> classes = new ConcurrentHashMap<>();
+  private final Map<JavaType, Boolean> declaredTypes = new ConcurrentHashMap<>();
 
   public LosslessTypes(ObjectMapper mapper) {
     this.mapper = mapper;
@@ -111,8 +113,23 @@ public final class LosslessTypes {
       isLossless = isLossless(mapper.constructType(value.getClass()), new HashSet<>());
       classes.put(value.getClass(), isLossless);
     }
+    return isLossless && isPlainValue(value);
+  }
+
+  /** Like {@link #isKept(Object)}, but for a value that is serialized as its declared type. */
+  public boolean isKept(Object value, JavaType declared) {
+    if (value instanceof Optional<?> optional && declared.isReferenceType()) {
+      return optional.isEmpty()
+          || (!(optional.get() instanceof Optional)
+              && isKept(optional.get(), declared.getReferencedType()));
+    }
+    return declaredTypes.computeIfAbsent(declared, it -> isLossless(it, new HashSet<>()))
+        && isPlainValue(value);
+  }
+
+  private static boolean isPlainValue(Object value) {
     try {
-      return isLossless && hasPlainCollections(value);
+      return hasPlainCollections(value);
     } catch (ReflectiveOperationException inaccessible) {
       return false;
     }

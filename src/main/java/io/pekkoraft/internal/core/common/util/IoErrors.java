@@ -25,6 +25,7 @@ final class IoErrors {
   private static final Set<String> INPUT_ERRORS =
       Set.of(
           "JacksonException",
+          "RoundTripException",
           "InvalidProtocolBufferException",
           "ObjectStreamException",
           "CharacterCodingException",

@@ -18,10 +18,9 @@ import org.slf4j.LoggerFactory;
  * subscribers) that is serialized with Jackson is deserialized as a different value, for example
  * because a field is not serialized. The warning is logged once for each class. Thread-safe.
  *
- * <p>The warning covers the values that {@link RoundTrip#requireKept} does not reject: those that
- * are serialized while an entry is applied, and those of the application's own bindings. Only the
- * 1st, 2nd, 4th, 8th and so on value of each class is compared with its copy, so the cost for a
- * busy group is negligible.
+ * <p>The warning is the only check for the application's own bindings, and for timers that release
+ * 0.4.0 accepted. Only the 1st, 2nd, 4th, 8th and so on value of each class is compared with its
+ * copy, so the cost for a busy group is negligible.
  */
 final class ChangedValueWarning {
   private static final Logger LOG = LoggerFactory.getLogger(ChangedValueWarning.class);
@@ -55,8 +54,7 @@ final class ChangedValueWarning {
     var change = change(serializer, written, readBack);
     if (change.isPresent() && count.getAndSet(Long.MIN_VALUE) > 0) {
       LOG.warn(
-          "Serialization changes a command, query, result or published value, so handlers and other"
-              + " nodes receive a value that differs from the original. {}",
+          "Serialization changes a command, query, result or published value. {}",
           change.get().getMessage());
     }
   }

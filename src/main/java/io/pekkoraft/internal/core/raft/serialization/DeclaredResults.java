@@ -73,6 +73,11 @@ final class DeclaredResults {
     return serializerId == CborValueSerializer.IDENTIFIER && manifest.startsWith(MANIFEST_PREFIX);
   }
 
+  /** Returns true if the output of {@link #write} is certain to be read as an equal value. */
+  boolean isKept(Object result, Class<?> request) {
+    return serializer.losslessTypes().isKept(result, typeOf(request).javaType());
+  }
+
   byte[] write(Object result, Class<?> request) throws IOException {
     return serializer.write(result, typeOf(request));
   }

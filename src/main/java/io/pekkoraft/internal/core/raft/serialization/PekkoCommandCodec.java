@@ -2,6 +2,8 @@ package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.Done;
+import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
@@ -125,15 +128,58 @@ public final class PekkoCommandCodec implements CommandCodec {
     }
     var results = deserializer.declaredResults();
     if (!ApplicationCode.call(() -> results.isNeededFor(result, request))) {
-      return encode(result);
+      return encodeOutput(result);
     }
     return ApplicationCode.call(() -> {
       var serializer = results.serializer();
       var manifest = DeclaredResults.manifestOf(request);
       var bytes = results.write(result, request);
       deserializer.warnIfChanged(result, bytes, serializer, manifest);
-      return payloadOf(serializer, manifest.getBytes(StandardCharsets.UTF_8), bytes);
+      var payload = payloadOf(serializer, manifest.getBytes(StandardCharsets.UTF_8), bytes);
+      if (!results.isKept(result, request)) {
+        requireSameIfReadable(serializer, result, payload);
+      }
+      return payload;
     });
+  }
+
+  @Override
+  public Bytes encodePublished(Object value) {
+    return isRelease030 || value instanceof Done
+        ? encode(value)
+        : MissingTypeIds.readAsDefault(() -> encodeOutput(value));
+  }
+
+  /** Serializes a result or a published value, and rejects it if serialization changes it. */
+  private Bytes encodeOutput(Object value) {
+    var payload = encode(value);
+    return ApplicationCode.call(() -> {
+      var content = contentOf(value);
+      if (serialization.findSerializerFor(content) instanceof CborValueSerializer own
+          && !own.losslessTypes().isKept(content)) {
+        requireSameIfReadable(own, value, payload);
+      }
+      return payload;
+    });
+  }
+
+  private void requireSameIfReadable(CborValueSerializer serializer, Object value, Bytes payload) {
+    try {
+      var copy = read(payload, /* isResult= */ true);
+      RoundTrip.requireSameValue(serializer, contentOf(value), contentOf(copy));
+    } catch (RoundTripException changed) {
+      throw new ChangedValueException(changed);
+    } catch (Exception | LinkageError | StackOverflowError _) {
+      // The receiver reports a value that it cannot read. Failing here could stop the peer.
+    }
+  }
+
+  /** Removes the wrappers whose serializer in Pekko delegates to the serializer of the content. */
+  private static Object contentOf(Object value) {
+    var content = DeclaredType.contentOf(value);
+    return content instanceof StatusReply<?> reply && reply.isSuccess()
+        ? contentOf(reply.getValue())
+        : content;
   }
 
   /**

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.core.common.jackson.AnnotatedValues.Sample;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.store.client.PayloadCodec;
@@ -104,6 +105,28 @@ class AnnotatedValuesTest {
     check(value -> {
       var received = codec.decodeRequest(codec.encodeRequest(value));
       return () -> received;
+    });
+  }
+
+  @Test
+  @DisplayName("a result reaches its caller as it was returned, or is refused")
+  void results() throws Exception {
+    var codec = new PekkoCommandCodec(serialization);
+    check(value -> {
+      // The caller also gets an error if the result cannot be read.
+      var received = codec.decodeResult(codec.encodeResult(value, value.getClass()));
+      return () -> received;
+    });
+  }
+
+  @Test
+  @DisplayName("a value reaches a subscriber as it was published, or is refused")
+  void publishedValues() throws Exception {
+    var codec = new PekkoCommandCodec(serialization);
+    check(value -> {
+      var published = SerializedNotification.of(LogIndex.of(1), List.of(value), codec);
+      var received = published.decode(Object.class, codec).orElseThrow();
+      return () -> received.values().getFirst();
     });
   }
 

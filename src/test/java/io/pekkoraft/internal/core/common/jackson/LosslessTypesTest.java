@@ -3,8 +3,10 @@ package io.pekkoraft.internal.core.common.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.time.DayOfWeek;
 import java.time.Instant;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -99,6 +102,17 @@ class LosslessTypesTest {
                 new Sorted(Set.of()),
                 new Generic<>("")))
         .noneMatch(this::isKept);
+  }
+
+  @Test
+  @DisplayName("a result without a serializer binding is compared only if its type can lose data")
+  void decidesByDeclaredType() {
+    mapper.registerModule(new Jdk8Module());
+    var types = new LosslessTypes(PlainValuesModule.addedToCopyOf(mapper));
+    var trees = mapper.constructType(new TypeReference<Optional<List<Tree>>>() {});
+
+    assertThat(types.isKept(Optional.of(List.of(TREE)), trees)).isTrue();
+    assertThat(types.isKept(1L, mapper.constructType(Number.class))).isFalse();
   }
 
   @Test

@@ -54,7 +54,11 @@ final class CachedReply {
         throw new CannotApplyException(
             "The command's result can't be serialized: " + e.getMessage(), e);
       }
-      return encodeText(LOST, lostResult(outcome));
+      return encodeText(
+          LOST,
+          e.getCause() instanceof CommandCodec.ChangedValueException changed
+              ? "The command took effect, but its result " + changed.getMessage()
+              : lostResult(outcome));
     }
   }
 

@@ -24,10 +24,16 @@ public interface CommandCodec {
    * receiver how to deserialize it.
    *
    * @param request the class of the command or query
-   * @throws ApplicationFailure if the result cannot be serialized
+   * @throws ApplicationFailure if the result cannot be serialized, or would be deserialized as a
+   *     different value
    */
   default Bytes encodeResult(Object result, Class<?> request) {
     return encode(result);
+  }
+
+  /** Like {@link #encode}, but rejects a value that subscribers would receive changed. */
+  default Bytes encodePublished(Object value) {
+    return encode(value);
   }
 
   /**
@@ -86,6 +92,16 @@ public interface CommandCodec {
    */
   default CommandCodec asInRelease030() {
     return this;
+  }
+
+  /**
+   * The cause of the {@link ApplicationFailure} for a result or a published value that would be
+   * deserialized as a different value. The message starts with the class, and names the field.
+   */
+  final class ChangedValueException extends RuntimeException {
+    public ChangedValueException(Exception difference) {
+      super(difference.getMessage(), difference);
+    }
   }
 
   /**

@@ -43,8 +43,8 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
    * Serializes the values that a command publishes. Every peer does this when it applies the
    * command, because a subscriber may request the values from that peer later.
    *
-   * @throws UndeliverableException if a value cannot be serialized and the other peers are expected
-   *     to fail in the same way, or if the values exceed {@link #MAX_BYTES}
+   * @throws UndeliverableException if a value cannot be serialized unchanged and the other peers
+   *     are expected to fail in the same way, or if the values exceed {@link #MAX_BYTES}
    * @throws CannotApplyException if a value cannot be serialized for a reason that may be specific
    *     to this process, such as too little memory
    */
@@ -64,8 +64,11 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
 
   private static Bytes encode(Object value, CommandCodec codec) {
     try {
-      return codec.encode(value);
+      return codec.encodePublished(value);
     } catch (ApplicationFailure e) {
+      if (e.getCause() instanceof CommandCodec.ChangedValueException changed) {
+        throw new UndeliverableException("a published " + changed.getMessage());
+      }
       var problem = "a published " + value.getClass().getName() + " can't be serialized";
       if (!e.isDeterministic()) {
         throw new CannotApplyException("On this peer, " + problem + ": " + e.getMessage(), e);
