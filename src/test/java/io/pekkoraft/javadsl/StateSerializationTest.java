@@ -50,6 +50,8 @@ class StateSerializationTest {
 
   record Get() implements Query<Queue>, CborSerializable {}
 
+  record GetNames() implements Query<List<String>>, CborSerializable {}
+
   private static final class QueueMachine extends StateMachine<Queue> {
     @Override
     public Queue emptyState() {
@@ -77,7 +79,10 @@ class StateSerializationTest {
 
     @Override
     public QueryHandler<Queue> queryHandler() {
-      return newQueryHandlerBuilder().onQuery(Get.class, (queue, get) -> queue).build();
+      return newQueryHandlerBuilder()
+          .onQuery(Get.class, (queue, get) -> queue)
+          .onQuery(GetNames.class, (queue, get) -> List.copyOf(queue.names()))
+          .build();
     }
   }
 
@@ -102,7 +107,7 @@ class StateSerializationTest {
         .hasMessageContaining("Queue.names loses its comparator");
 
     await(group.admin().restartPeer(PEER));
-    assertThat(await(group.read(new Get())).names()).containsExactlyElementsOf(names);
+    assertThat(await(group.read(new GetNames()))).containsExactlyElementsOf(names);
   }
 
   @Test
