@@ -20,6 +20,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
@@ -37,6 +38,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -153,6 +155,55 @@ class ArchiveInDirectoryTest {
     Backups.restoreArchive(archive.toString(), Optional.empty(), target, progress -> {});
 
     assertThat(await(Notebook.write(systems.start("new", ONE_GROUP), ID, "c"))).isEqualTo("abc");
+  }
+
+  @Test
+  @DisplayName("a restored node starts only with an archive location of its own")
+  void restoredWithFormerLocation() throws Exception {
+    var first = systems.start("data", archiving() + ONE_GROUP);
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    var data = directory.resolve("new");
+    Backups.restoreArchive(
+        archive.toString(), Optional.empty(), RestoreTarget.of(List.of(data)), progress -> {});
+
+    assertThatThrownBy(() -> systems.start("new", archiving() + ONE_GROUP))
+        .hasMessageContainingAll("belongs to another cluster", "pekko-raft.archive.location =");
+
+    archive = directory.resolve("second");
+    var node = awaitValue(this::startUnlessLocked, Optional::isPresent).orElseThrow();
+    assertThat(await(Notebook.write(node, ID, "b"))).isEqualTo("ab");
+    awaitArchived(node);
+    PersistenceSystems.stop(node);
+
+    // A node that starts after the others finds their segments, without a record of its own.
+    Files.delete(data.resolve("archive-mark"));
+    awaitArchived(systems.start("new", archiving() + ONE_GROUP));
+  }
+
+  /** A system whose start has failed releases its directory in the background. */
+  private Optional<ActorSystem<Void>> startUnlessLocked() {
+    try {
+      return Optional.of(systems.start("new", archiving() + ONE_GROUP));
+    } catch (RuntimeException e) {
+      assertThat(e).hasMessageNotContaining("belongs to another cluster");
+      return Optional.empty();
+    }
+  }
+
+  @Test
+  @DisplayName("a promoted node does not start with its former archive if that is unreachable")
+  void promotedWithUnreachableLocation() throws Exception {
+    var unreadable = Files.createFile(directory.resolve("unreadable")).toString();
+    var source = new ChecksummedFile(directory.resolve(RestoredLocationCheck.RESTORED_FROM));
+    Runnable start = () -> RestoredLocationCheck.run(directory.toString(), unreadable, Set.of(1L));
+
+    source.write("another location");
+    start.run();
+
+    source.write(unreadable);
+    assertThatThrownBy(start::run).hasMessageContaining("belongs to another cluster");
   }
 
   @Test
