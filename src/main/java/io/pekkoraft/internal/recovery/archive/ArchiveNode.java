@@ -12,6 +12,7 @@ import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.util.Throttle;
+import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.recovery.backup.EventGroups;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
@@ -358,8 +359,23 @@ public final class ArchiveNode {
               + " has written it, a planned failover has to rewrite the standby's files. {}",
           e.getMessage());
     }
+    checkNewLocation();
     hurryBasesUnlessFailing();
     snapshots.hurry();
+  }
+
+  /** Tells the operator early that a standby would be refused. The archive itself still works. */
+  private void checkNewLocation() {
+    try {
+      if (!archive.hasBegun(2) && !archive.store().honorsConditionalWrites("")) {
+        LOG.warn(
+            "The archive in [{}] can't have a standby, because that location {}",
+            archive.store(),
+            ObjectStore.NO_CONDITIONAL_WRITES);
+      }
+    } catch (BackupException e) {
+      LOG.debug("The check of conditional writes has failed. A standby repeats it.", e);
+    }
   }
 
   /**
@@ -403,6 +419,13 @@ public final class ArchiveNode {
         () -> {
           OperatorNotes.addErasure(archive);
           record.ifPresent(new ErasureRecords(archive)::add);
+          // A planned promotion may have read the notes already, and not be visible here yet.
+          if (PeerRegistry.get(system).gate().refusal().isPresent()) {
+            throw archive.refused(
+                "may have a promoted standby that still has the data, because this cluster is"
+                    + " closed. Run `pekko-raft ctl erase` on the promoted cluster, or after"
+                    + " `pekko-raft ctl open`.");
+          }
         },
         threads);
   }

@@ -122,6 +122,7 @@ public final class Standby implements BackgroundJob {
   private Optional<Long> erasure = Optional.empty();
 
   private boolean hasAnnouncedErasure;
+  private boolean hasCheckedCoordination;
 
   /**
    * True if the next poll of the archive does not have to wait for the poll interval to elapse, for
@@ -515,6 +516,10 @@ public final class Standby implements BackgroundJob {
           "has the options `" + plan.options() + "`, and not `" + options.shared() + "`");
     }
     directory.requireSource(plan.source());
+    if (options.run().isEmpty() && !hasCheckedCoordination) {
+      coordination.requireConditionalWrites();
+      hasCheckedCoordination = true;
+    }
     decision = coordination.decision();
     if (decision.filter(it -> !it.cluster().has(directory.id())).isPresent()) {
       return joinWithoutData(decision.get());
@@ -576,6 +581,9 @@ public final class Standby implements BackgroundJob {
     end.ifPresent(it -> RestoreCompleteness.require(tail, it.state(), options.target()));
     var base = end.map(RestoreSource.Selection::base).orElseGet(() -> followed().newestBase());
     var shape = RestorePlan.shapeOf(base, options.target(), options.nodes());
+    if (end.isEmpty()) {
+      StandbyCoordination.requireFenceable(archive);
+    }
     var id = UUID.randomUUID().toString();
     return coordination.propose(
         new StandbyCoordination.Plan(
