@@ -8,7 +8,8 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <pekko.version>1.2.1</pekko.version>
+    <!-- The newest version for which the BOM, Discovery and the actor test kit all resolve. -->
+    <pekko.version>1.6.0</pekko.version>
     <pekko-raft.version>0.4.0</pekko-raft.version>
   </properties>
 
@@ -61,7 +62,7 @@
       <!-- Immutable collections that the scheduler's state machine updates without copying them. -->
       <groupId>org.pcollections</groupId>
       <artifactId>pcollections</artifactId>
-      <version>5.0.0</version>
+      <version>6.0.0</version>
     </dependency>
 
     <!-- Cluster Bootstrap, with the shop's version of Pekko HTTP instead of its older one. -->
@@ -73,12 +74,12 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-http-core_2.13</artifactId>
-      <version>1.3.0</version>
+      <version>1.4.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-http-spray-json_2.13</artifactId>
-      <version>1.3.0</version>
+      <version>1.4.2</version>
     </dependency>
 
     <!-- The projection. Pekko Raft stores its offsets and its view. -->
@@ -92,7 +93,7 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-http_2.13</artifactId>
-      <version>1.3.0</version>
+      <version>1.4.2</version>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -129,6 +130,13 @@
       <artifactId>pekko-projection-testkit_2.13</artifactId>
       <version>1.0.0</version>
       <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <!-- Only runWithTestSink needs it. -->
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-stream-testkit_2.13</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
 
     <dependency>
