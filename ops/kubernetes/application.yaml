@@ -11,15 +11,17 @@ data:
     include classpath("pekko-raft-tls")
     NODE = 0 # The sample numbers its nodes only to run them on one machine.
     shop { host = "0.0.0.0", port = 8100 }
+    # A short name such as shop-0.shop is looked up on the Internet while its pod is missing.
+    DOMAIN = "shop."${NAMESPACE}".svc.cluster.local"
     pekko {
       # HOST may not resolve yet when the pod starts.
       remote.artery { canonical { hostname = ${HOST}, port = 7400 }, bind.hostname = "0.0.0.0" }
       management.http { hostname = ${HOST}, port = 7600, bind-hostname = "0.0.0.0" }
       # Cluster Bootstrap asks the pods that are never removed by scaling down.
       discovery.config.services.shop.endpoints = [
-        { host = "shop-0.shop", port = 7600 }
-        { host = "shop-1.shop", port = 7600 }
-        { host = "shop-2.shop", port = 7600 }
+        { host = "shop-0."${DOMAIN}, port = 7600 }
+        { host = "shop-1."${DOMAIN}, port = 7600 }
+        { host = "shop-2."${DOMAIN}, port = 7600 }
       ]
       cluster {
         roles = [${?STORE_ROLE}, ${?APPLICATION_ROLE}]
@@ -43,6 +45,21 @@ data:
       # Only for pre-stop.sh and `kubectl port-forward`.
       http { host = "127.0.0.1", port = 8400, admin-token-file = "/secrets/admin/token" }
     }
+  # A pod's name gets a new IP address with each start. The system property for the second setting
+  # has no effect, because the JDK's own security properties take precedence.
+  java.security: |
+    networkaddress.cache.ttl=1
+    networkaddress.cache.negative.ttl=1
+  # Runs its arguments, unless the pod needs a zone and has none. The first three pods need no zone,
+  # because each of them then has a replica of every group.
+  require-zone.sh: |
+    if [ -z "$ZONE" ] && [ "${POD_NAME##*-}" -ge 3 ]; then
+      echo "$POD_NAME does not start without a zone, because two replicas of a group could share one." \
+        "Kubernetes 1.35 and later give each pod the label topology.kubernetes.io/zone. With an older" \
+        "version, keep three pods, or turn on the feature gate PodTopologyLabelsAdmission and delete all pods, one at a time." >&2
+      exit 1
+    fi
+    exec "$@"
   # Runs before a pod stops. If the StatefulSet was scaled down and no longer includes this pod, it
   # first moves its replicas to other pods. A restarted pod keeps them, and waits while a quorum
   # needs it. No pod waits when the StatefulSet is deleted or scaled to 0.
@@ -76,7 +93,8 @@ data:
     # Meanwhile, the pod leaves the Service of the clients.
     sleep 5
 ---
-# Lets pre-stop.sh read the number of pods that the StatefulSet should have.
+# Lets pre-stop.sh read the number of pods that the StatefulSet should have. All pods use this
+# account, so that one role can give them access to the archive.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -202,14 +220,14 @@ spec:
         - name: shop
           image: registry.example.com/shop:1.0.0
           command:
+            - sh
+            - /config/require-zone.sh
             - java
             # Leaves room for RocksDB and the JVM: see docs/operations/deployment.md.
             - -XX:MaxRAMPercentage=45
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
-            # A pod's name gets a new IP address with each start.
-            - -Dsun.net.inetaddr.ttl=1
-            - -Dsun.net.inetaddr.negative.ttl=1
+            - -Djava.security.properties=/config/java.security
             - --class-path=/app/*
             - shop.Shop
           # ARCHIVE, the location of the continuous archive, and the variables of the AWS SDK.
@@ -222,7 +240,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: ZONE
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
-            - { name: HOST, value: $(POD_NAME).shop }
+            - { name: HOST, value: $(POD_NAME).shop.$(NAMESPACE).svc.cluster.local }
             - { name: STORE_ROLE, value: store }
             - { name: APPLICATION_ROLE, value: application }
             # Otherwise glibc keeps the memory that RocksDB has freed, for each thread.
@@ -303,7 +321,6 @@ spec:
         metadata:
           labels: { app: shop-drill }
         spec:
-          # For a role that gives access to the bucket.
           serviceAccountName: shop
           restartPolicy: Never
           securityContext:

@@ -11,6 +11,7 @@ spec:
     metadata:
       labels: { app: shop-app }
     spec:
+      serviceAccountName: shop
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -26,8 +27,7 @@ spec:
             - -XX:MaxRAMPercentage=50
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
-            - -Dsun.net.inetaddr.ttl=1
-            - -Dsun.net.inetaddr.negative.ttl=1
+            - -Djava.security.properties=/config/java.security
             - --class-path=/app/*
             - shop.Shop
           # ARCHIVE, the location of the continuous archive, and the variables of the AWS SDK.
@@ -36,6 +36,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: HOST
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - { name: APPLICATION_ROLE, value: application }

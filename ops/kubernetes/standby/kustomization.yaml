@@ -20,6 +20,8 @@ patches:
               - name: standby
                 image: registry.example.com/shop:1.0.0
                 command:
+                  - sh
+                  - /config/require-zone.sh
                   - java
                   - -XX:MaxRAMPercentage=45
                   - -XX:+ExitOnOutOfMemoryError
@@ -53,4 +55,5 @@ patches:
                   capabilities: { drop: [ALL] }
                 volumeMounts:
                   - { name: data, mountPath: /data }
+                  - { name: config, mountPath: /config, readOnly: true }
                   - { name: tmp, mountPath: /tmp }

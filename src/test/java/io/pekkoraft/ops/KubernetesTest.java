@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Programs;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
@@ -11,7 +13,11 @@ import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.DisplayName;
@@ -102,6 +108,114 @@ class KubernetesTest {
         new ProcessBuilder("sh", "-c", stubs + hook.textValue()).start().inputReader()) {
       assertThat(output.readLine()).isEqualTo(waitedRounds);
     }
+  }
+
+  private static JsonNode podOf(String file, String workload) throws IOException {
+    return readObjects(file).get(workload).findValue("template").get("spec");
+  }
+
+  /** Returns the command of a pod's container, whose /config is a copy in the given directory. */
+  private static List<String> commandOf(JsonNode pod, Path config) throws IOException {
+    var files = readObjects("application.yaml").get("ConfigMap/shop").get("data");
+    for (var file : files.properties()) {
+      Files.writeString(config.resolve(file.getKey()), file.getValue().textValue());
+    }
+    return StreamSupport.stream(pod.at("/containers/0/command").spliterator(), false)
+        .map(word -> word.textValue().replace("/config/", config + "/"))
+        .toList();
+  }
+
+  private static String outputOf(ProcessBuilder process) throws IOException {
+    try (var output = process.redirectErrorStream(true).start().inputReader()) {
+      return output.readAllAsString().strip();
+    }
+  }
+
+  /** Prints for how many seconds this JVM caches resolved and unknown host names. */
+  static final class DnsCachePolicy {
+    public static void main(String[] args) throws ReflectiveOperationException {
+      var policy = Class.forName("sun.net.InetAddressCachePolicy");
+      System.out.println(
+          policy.getMethod("get").invoke(null)
+              + " "
+              + policy.getMethod("getNegative").invoke(null));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"application.yaml, StatefulSet/shop", "deployment.yaml, Deployment/shop-app"})
+  @DisplayName("a pod's JVM caches a host name, and the absence of one, for only a second")
+  void dnsCache(String file, String workload, @TempDir Path config) throws IOException {
+    var command = ChildJvm.command("--add-exports=java.base/sun.net=ALL-UNNAMED");
+    commandOf(podOf(file, workload), config).stream()
+        .filter(word -> word.startsWith("-D"))
+        .forEach(command::add);
+    command.addAll(
+        List.of("-cp", System.getProperty("java.class.path"), DnsCachePolicy.class.getName()));
+
+    assertThat(outputOf(new ProcessBuilder(command))).isEqualTo("1 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "application.yaml, StatefulSet/shop, shop-0.shop.test.svc.cluster.local",
+    "deployment.yaml, Deployment/shop-app, 10.0.0.1"
+  })
+  @DisplayName("pods address each other only by IP addresses and names in the cluster's domain")
+  void hostNames(String file, String workload, String ownAddress) throws IOException {
+    var fields =
+        Map.of("metadata.name", "shop-0", "metadata.namespace", "test", "status.podIP", "10.0.0.1");
+    var variables = new HashMap<String, String>();
+    for (var variable : podOf(file, workload).at("/containers/0/env")) {
+      var value =
+          Pattern.compile("\\$\\((\\w+)\\)")
+              .matcher(variable.path("value").asText())
+              .replaceAll(name -> variables.get(name.group(1)));
+      var field = variable.findPath("fieldPath").asText();
+      variables.put(variable.get("name").textValue(), fields.getOrDefault(field, value));
+    }
+    var settings =
+        readObjects("application.yaml").get("ConfigMap/shop").at("/data/application.conf");
+
+    var config =
+        ConfigFactory.parseString(settings.textValue().replaceAll("include .*", ""))
+            .withFallback(ConfigFactory.parseMap(variables))
+            .resolve();
+
+    assertThat(config.getString("pekko.remote.artery.canonical.hostname")).isEqualTo(ownAddress);
+    assertThat(config.getConfigList("pekko.discovery.config.services.shop.endpoints"))
+        .map(endpoint -> endpoint.getString("host"))
+        .hasSize(3)
+        .allMatch(host -> host.matches("shop-\\d\\.shop\\.test\\.svc\\.cluster\\.local"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "application.yaml, StatefulSet/shop",
+    "application.yaml, CronJob/shop-drill",
+    "deployment.yaml, Deployment/shop-app"
+  })
+  @DisplayName("every pod that uses the archive has the service account that may access the bucket")
+  void serviceAccount(String file, String workload) throws IOException {
+    assertThat(podOf(file, workload).path("serviceAccountName").asText()).isEqualTo("shop");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "shop-2, '', started",
+    "shop-3, zone-a, started",
+    "shop-3, '', shop-3 does not start without a zone",
+    "shop-10, '', shop-10 does not start without a zone"
+  })
+  @DisplayName("a pod beyond the first three starts only if it knows its zone")
+  void zone(String pod, String zone, String output, @TempDir Path config) throws IOException {
+    var command = commandOf(podOf("application.yaml", "StatefulSet/shop"), config);
+    var launcher = new ArrayList<>(command.subList(0, command.indexOf("java")));
+    launcher.addAll(List.of("echo", "started"));
+    var process = new ProcessBuilder(launcher);
+    process.environment().putAll(Map.of("POD_NAME", pod, "ZONE", zone));
+
+    assertThat(outputOf(process)).startsWith(output).hasLineCount(1);
   }
 
   @Test

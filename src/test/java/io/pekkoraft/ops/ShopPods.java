@@ -175,6 +175,7 @@ final class ShopPods implements AutoCloseable {
             """
             pekko.coordinated-shutdown.exit-jvm = off
             pekko.loglevel = ERROR
+            NAMESPACE = test
             pekko.cluster.jmx.enabled = off
             pekko-raft.event-store.groups = 4
             pekko.cluster.seed-nodes = ["pekko://shop@%2$s:%1$d", "pekko://shop@%3$s:%1$d"]

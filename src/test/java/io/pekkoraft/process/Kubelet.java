@@ -94,7 +94,8 @@ final class Kubelet {
     cluster.report("%s starts as %s", name, node);
     var pod = setStatus(name, node, false);
     if (pod.get("spec").has("subdomain")) {
-      publish(name + "." + pod.at("/spec/subdomain").asText(), node.ip());
+      var service = pod.at("/spec/subdomain").asText();
+      publish(name + "." + service + ".default.svc.cluster.local", node.ip());
     }
     var container = new Container(kubernetes, cluster, node, pod, hosts);
     containers.put(name, container);
