@@ -14,6 +14,7 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebDriverException;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -141,14 +142,84 @@ public final class Browser implements AutoCloseable {
 
   /** Clicks an element. Retries while the element is missing, disabled or being redrawn. */
   public void click(String css) {
-    var click = "if (arguments[0].disabled) { return false; } arguments[0].click(); return true;";
-    await(css + " can be clicked", () -> run(click, find(css)));
+    whenEnabled(css, "arguments[0].click(); return true;");
+  }
+
+  /** Gives an element the keyboard focus and clicks it, as the Enter key does. */
+  public void press(String css) {
+    whenEnabled(css, "arguments[0].focus(); arguments[0].click(); return true;");
+  }
+
+  private void whenEnabled(String css, String script) {
+    var guard =
+        "if (arguments[0].matches(':disabled, [aria-disabled=true], [aria-busy=true]')) return"
+            + " false;";
+    await(css + " is enabled", () -> run(guard + script, find(css)));
+  }
+
+  public boolean hasFocus(String css) {
+    return (Boolean) run("return document.activeElement.matches(arguments[0])", css);
+  }
+
+  /**
+   * Sends an element the second click of a double click, and the Enter of a key that is held down.
+   * The caller waits for the effect of the first click, as if the page were faster than the user.
+   *
+   * @return the URLs of the requests, other than GET, that the page has sent in response
+   */
+  public List<?> repeatPress(String css) {
+    whenEnabled(
+        css,
+        """
+        arguments[0].scrollIntoView({ block: 'center' });
+        const original = window.fetch;
+        window.changes = [];
+        window.fetch = (url, options) => {
+          if ((options?.method ?? 'GET') !== 'GET') changes.push(url);
+          return original(url, options);
+        };
+        return true;
+        """);
+    var bounds = boundsOf(css);
+    var x = ((Number) bounds.get("left")).doubleValue() + 5;
+    var y = ((Number) bounds.get("top")).doubleValue() + 5;
+    for (var type : List.of("mousePressed", "mouseReleased")) {
+      driver.executeCdpCommand(
+          "Input.dispatchMouseEvent",
+          Map.of("type", type, "x", x, "y", y, "button", "left", "clickCount", 2));
+    }
+    driver.executeCdpCommand(
+        "Input.dispatchKeyEvent",
+        Map.of("type", "keyDown", "key", "Enter", "text", "\r", "autoRepeat", true));
+    return (List<?>) run("return window.changes");
+  }
+
+  private Map<?, ?> boundsOf(String css) {
+    return (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
+  }
+
+  /** Runs {@code steps} in a new tab, which is closed afterwards. */
+  public void inNewTab(Runnable steps) {
+    var first = driver.getWindowHandle();
+    driver.switchTo().newWindow(WindowType.TAB);
+    try {
+      steps.run();
+    } finally {
+      driver.close();
+      driver.switchTo().window(first);
+    }
+  }
+
+  /** Returns by how many pixels the page is wider than the screen. */
+  public long overflow() {
+    return (Long)
+        run("const root = document.documentElement; return root.scrollWidth - root.clientWidth");
   }
 
   /** Taps an element, at the given offset in pixels from its upper left corner. */
   public void tap(String css, int offsetX, int offsetY) {
     run("arguments[0].scrollIntoView({ block: 'center' })", find(css));
-    var bounds = (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
+    var bounds = boundsOf(css);
     var x = ((Number) bounds.get("left")).doubleValue() + offsetX;
     var y = ((Number) bounds.get("top")).doubleValue() + offsetY;
     driver.executeCdpCommand(

@@ -3,6 +3,8 @@ package io.pekkoraft.tool.demo;
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.node.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.Dashboard;
@@ -53,11 +55,20 @@ public final class Demo {
     var launcher = Launcher.ofDemo(system);
     launcher.printEvents(RaftEventPrinter::line);
     launcher.start(() -> {
-      var group = RaftGroup.spawn(system, GROUP, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
+      var group = spawnGroup(system);
       launcher.onStop(group::stop);
       return new Launcher.Running(
           route(system, group), String.format(Locale.ROOT, BANNER, launcher.dataDirectory()));
     });
+  }
+
+  /** Spawns the three founding peers, and the peers that were added during earlier runs. */
+  static RaftGroup spawnGroup(ActorSystem<?> system) {
+    var group = RaftGroup.spawn(system, GROUP, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
+    for (var peer : PeerStorage.storedPeers(system, GROUP, PeerSettings.create(system))) {
+      group.admin().spawnPeer(peer).toCompletableFuture().join();
+    }
+    return group;
   }
 
   /** Returns all HTTP routes of the demo. All peers of {@code group} must run in {@code system}. */

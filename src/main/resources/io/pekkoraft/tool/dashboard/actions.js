@@ -2,6 +2,7 @@
 
 import { $, el } from '../console/dom.js';
 import { post, request } from '../console/api.js';
+import { whileBusy } from '../console/controls.js';
 import { state } from './state.js';
 
 const CONFIRM_MILLIS = 4000;
@@ -17,29 +18,17 @@ export async function act(button, path, json, done) {
   });
 }
 
-/** Shows a pop-up message for a few seconds. If `bad` is true, the message is styled as an error and stays longer. */
+/**
+ * Shows a pop-up message for a few seconds, instead of the previous message, which the action may have made false. If
+ * `bad` is true, the message is styled as an error and stays longer.
+ */
 function toast(message, bad = false) {
-  const place = $('toasts');
-  while (place.children.length > 2) {
-    place.firstChild.remove();
-  }
   const note = el('div', { class: bad ? 'toast bad' : 'toast' }, message);
-  place.append(note);
+  $('toasts').replaceChildren(note);
   setTimeout(() => note.remove(), bad ? 9000 : 4000);
 }
 
-async function busy(button, work) {
-  button.disabled = true;
-  button.setAttribute('aria-busy', 'true');
-  try {
-    await work();
-  } catch (failure) {
-    toast(failure.message, true);
-  } finally {
-    button.disabled = false;
-    button.removeAttribute('aria-busy');
-  }
-}
+const busy = (button, work) => whileBusy(button, work).catch((failure) => toast(failure.message, true));
 
 /** Runs an action that is hard to undo, after a second press of the button within four seconds. */
 export function confirmed(button, question, action) {

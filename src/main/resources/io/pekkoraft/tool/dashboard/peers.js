@@ -2,6 +2,7 @@
 
 import { $, attribute, el, number, text } from '../console/dom.js';
 import { getJson } from '../console/api.js';
+import { enable } from '../console/controls.js';
 import { act, confirmed } from './actions.js';
 import { TRANSITIONAL_ROLES, roleOf, state } from './state.js';
 
@@ -122,13 +123,12 @@ function draw(row, peer) {
   if (row.isolate.getAttribute('aria-busy') !== 'true') {
     text(row.isolate, peer.isolated ? 'Heal' : 'Isolate');
     attribute(row.isolate, 'aria-label', `${peer.isolated ? 'Heal' : 'Isolate'} ${peer.id}`);
-    row.isolate.disabled = !peer.role && !peer.isolated;
+    enable(row.isolate, peer.role || peer.isolated);
   }
-  row.transfer.hidden = role === 'leader';
-  row.transfer.disabled = role !== 'follower';
-  row.snapshot.disabled = !peer.role;
-  row.restart.disabled = !peer.role;
-  row.remove.disabled = !state.frame.members || !peer.member;
+  enable(row.transfer, role === 'follower');
+  enable(row.snapshot, peer.role);
+  enable(row.restart, peer.role);
+  enable(row.remove, state.frame.members && peer.member);
 }
 
 function facts(peer) {

@@ -11,7 +11,7 @@ const list = (names) => new Intl.ListFormat('en').format([...new Set(names)].sor
 const STEPS = {
   leader: {
     expected: 'The other nodes elect a leader.',
-    result: ({ leader }) => (leader.elected ? `${leader.id} won the election for term ${leader.term}.` : `${leader.id} still leads, so there was no election.`),
+    result: ({ leader }) => (leader.elected ? `${leader.id} won the election for term ${leader.term}.` : `${leader.id} remained the leader, so there was no election.`),
   },
   removed: {
     expected: 'The Raft quorum downs the node, and Pekko Cluster removes it.',

@@ -3,6 +3,7 @@
 // store the demo's events. The data of a node is a NodeObserver.ObservedNode (see NodeObserver.java).
 
 import { withToken } from '../console/api.js';
+import { enable } from '../console/controls.js';
 import { $, attribute, el, number, text } from '../console/dom.js';
 import { act } from '../dashboard/actions.js';
 import { calm } from '../dashboard/canvas.js';
@@ -14,18 +15,29 @@ const cards = new Map();
 const chips = new Map(); // shard id -> the shard's element, which moves between the cards of the nodes
 
 const kill = (button, id) => act(button, `demo/nodes/${id}/kill`, undefined, `${id} was killed.`);
-const start = (button, id) => act(button, `demo/nodes/${id}/start`, undefined, `${id} starts from its own disk.`);
+const start = (button, id) => act(button, `demo/nodes/${id}/start`, undefined, `${id} was started from its own disk.`);
 
 export function drawNodes({ nodes, failover }, leader) {
   const hasQuorum = nodes.filter((node) => node.state !== 'down').length > nodes.length / 2;
   const leadership = leader ? `${leader.id} leads in term ${leader.term}` : 'Electing a leader';
   text($('headline'), hasQuorum ? leadership : 'No quorum: start a node');
   $('headline').classList.toggle('leaderless', !leader || !hasQuorum);
-  drawNextAction(nodes.find((node) => node.state !== 'up'), leader);
+  text($('outage'), outage(nodes, hasQuorum));
+  drawNextAction(nodes.find((node) => node.state === 'down') ?? nodes.find((node) => node.state === 'starting'), leader);
   for (const node of nodes) {
     draw(cards.get(node.id) ?? create(node.id), node);
   }
   drawShards(nodes, failover);
+}
+
+/** Returns why no show sells seats, or '' in the case of an ordinary failover, which failover.js explains. */
+function outage(nodes, hasQuorum) {
+  if (!hasQuorum) {
+    return 'Nothing sells, because the journal needs a majority of the nodes. A node without a majority downs itself, and the demo restarts it.';
+  }
+  return nodes.some((node) => node.shards.length > 0) ? ''
+    : 'Nothing sells until the shards run again. After the loss of their majority, the nodes first wait until no former member can still be running,'
+      + ' and then form a new Pekko Cluster. That takes about half a minute.';
 }
 
 /**
@@ -35,7 +47,7 @@ export function drawNodes({ nodes, failover }, leader) {
 function drawNextAction(stopped, leader) {
   const button = $('next-action');
   text(button, stopped ? `Start ${stopped.id} again` : 'Kill the leader');
-  button.disabled = stopped ? stopped.state === 'starting' : !leader;
+  enable(button, stopped ? stopped.state === 'down' : leader);
   button.onclick = () => (stopped ? start(button, stopped.id) : kill(button, leader.id));
 }
 
@@ -73,7 +85,7 @@ function draw(card, node) {
   };
   text(card.power, label);
   attribute(card.power, 'aria-label', `${label} ${node.id}`);
-  card.power.disabled = node.state === 'starting';
+  enable(card.power, node.state !== 'starting');
   card.power.onclick = () => action(card.power, node.id);
   text(card.term, number(node.term));
   text(card.commit, number(node.commitIndex));

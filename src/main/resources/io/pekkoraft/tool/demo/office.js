@@ -3,6 +3,7 @@
 // demo in its own process, the page also shows the nodes, and lets the user kill and restart them.
 
 import { getJson, send } from '../console/api.js';
+import { messageLine } from '../console/controls.js';
 import { $, el, number, text } from '../console/dom.js';
 import { initTheme } from '../console/theme.js';
 import { millis } from '../console/units.js';
@@ -14,33 +15,38 @@ import { seatMap } from './seats.js';
 
 const CLUSTER_POLL_MILLIS = 200;
 const SALES_POLL_MILLIS = 1000;
+const CUSTOMER = 'pekko-raft-customer';
 
-const me = sessionStorage.getItem('customer') ?? `guest-${Math.floor(Math.random() * 100_000)}`;
+// All tabs share the local storage, and so act for the same customer.
+const me = localStorage.getItem(CUSTOMER) ?? `guest-${Math.floor(Math.random() * 100_000)}`;
 const map = seatMap($('seats'), buyOrCancel);
+const says = messageLine($('says'));
 let seatEvents = null;
-
-function say(message, warning = false) {
-  text($('says'), message);
-  $('says').classList.toggle('warning', warning);
-}
+let latestSales;
 
 async function buyOrCancel(seat) {
+  const show = $('show').value;
+  const [words, options] = await outcomeOf(show, seat).catch(() => failure('The ticket office did not answer.'));
+  if (show === $('show').value) {
+    says.show(words, options);
+  }
+}
+
+/** Sends the request for a seat, and returns the arguments for `says.show`. */
+async function outcomeOf(show, seat) {
   const method = map.holder(seat) === me ? 'DELETE' : 'POST';
   const began = performance.now();
-  map.busy(seat, true);
-  try {
-    const response = await send(`shows/${$('show').value}/seats/${seat}?customer=${me}`, { method });
-    const answer = await response.json();
-    if (response.ok) {
-      say(`${seat} is ${answer.customer ? 'yours' : 'free again'}, confirmed in ${millis(performance.now() - began)}.`);
-    } else {
-      say(response.status === 409 ? `${seat} belongs to ${answer.customer}.` : answer.detail, true);
-    }
-  } catch {
-    say('The ticket office does not answer.', true);
+  const response = await send(`shows/${show}/seats/${seat}?customer=${me}`, { method });
+  const { customer, detail } = await response.json();
+  const holds = (taken) => taken && taken[seat] === customer;
+  if (response.ok) {
+    return [`${seat} is ${customer ? 'yours' : 'free again'}, confirmed in ${millis(performance.now() - began)}.`, { holds }];
   }
-  map.busy(seat, false);
+  return response.status === 409 ? [`${seat} belongs to ${customer}.`, { holds, isWarning: true }] : failure(detail);
 }
+
+/** Returns a message that is withdrawn when the show responds again. */
+const failure = (words) => [words, { holds: (taken) => !taken, isWarning: true }];
 
 /**
  * Draws the seats. `taken` maps each sold seat to its customer. If `taken` is null, because the show has not responded,
@@ -49,6 +55,7 @@ async function buyOrCancel(seat) {
 function drawSeats(taken) {
   $('seats').classList.toggle('silent', !taken);
   text($('count'), taken ? `${Object.keys(taken).length} of ${map.size} sold` : 'waiting for the show to respond');
+  says.update(taken);
   if (taken) {
     map.paint(taken, me);
   }
@@ -57,7 +64,11 @@ function drawSeats(taken) {
 function followShow() {
   seatEvents?.abort();
   map.paint({}, me);
+  says.show();
   drawSeats(null);
+  if (latestSales) {
+    drawSales(latestSales);
+  }
   seatEvents = new AbortController();
   listen(`shows/${$('show').value}/events`,
     (type, { taken }) => drawSeats(taken ?? null),
@@ -66,6 +77,7 @@ function followShow() {
 }
 
 function drawSales(sales) {
+  latestSales = sales;
   const { sold, cancelled } = sales?.shows.find((row) => row.show === $('show').value) ?? { sold: 0, cancelled: 0 };
   text($('sales'), sales ? `Projection: ${number(sold)} sold, ${number(cancelled)} cancelled.` : 'The projection does not answer.');
 }
@@ -92,7 +104,7 @@ async function poll(path, pause, draw) {
   setTimeout(poll, pause, path, pause, draw);
 }
 
-sessionStorage.setItem('customer', me);
+localStorage.setItem(CUSTOMER, me);
 initTheme();
 const features = await getJson('office');
 $('show').append(...features.shows.map((show) => el('option', {}, show)));

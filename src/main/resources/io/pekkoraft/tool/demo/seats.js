@@ -1,15 +1,16 @@
 // The seat map of a show in the ticket office demo: ten rows of ten buttons. Only one seat at a time is in the tab
 // order, and the arrow keys move the focus between the seats.
 
+import { whileBusy } from '../console/controls.js';
 import { el } from '../console/dom.js';
 
 const ROWS = [...'ABCDEFGHIJ'];
 const COLUMNS = 10;
 
 /**
- * Creates the seat map in `container`. A click on a seat calls `onPress` with the seat's name, such as A4. In the
- * returned object, `paint` takes the sold seats (seat -> customer) and the user's own customer name, `holder` returns
- * the customer who has bought a seat, and `busy` marks a seat while a request for that seat is pending.
+ * Creates the seat map in `container`. A click on a seat calls the asynchronous function `onPress` with the seat's
+ * name, such as A4. In the returned object, `paint` takes the sold seats (seat -> customer) and the user's own customer
+ * name, and `holder` returns the customer who has bought a seat.
  */
 export function seatMap(container, onPress) {
   const seats = new Map();
@@ -24,7 +25,7 @@ export function seatMap(container, onPress) {
       }
       const seat = row + column;
       const button = el('button', { type: 'button', class: 'seat', 'data-seat': seat, tabindex: -1 }, column);
-      button.onclick = () => onPress(seat);
+      button.onclick = () => whileBusy(button, () => onPress(seat));
       button.onfocus = () => enter(button);
       seats.set(seat, button);
       line.append(button);
@@ -64,9 +65,6 @@ export function seatMap(container, onPress) {
   return {
     size: seats.size,
     holder: (seat) => taken[seat],
-    busy: (seat, isBusy) => {
-      seats.get(seat).ariaBusy = String(isBusy);
-    },
     paint: (now, me) => {
       taken = now;
       repaint(me);

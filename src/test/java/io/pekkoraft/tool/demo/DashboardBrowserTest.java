@@ -7,8 +7,9 @@ import io.pekkoraft.Browser;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.node.http.RaftHttp;
-import io.pekkoraft.javadsl.RaftGroup;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the dashboard of the key-value demo in a real browser, against a running group. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -32,30 +34,29 @@ import org.junit.jupiter.api.Timeout;
 class DashboardBrowserTest {
   private static final String TOKEN = "a-token-of-sixteen-characters-and-more";
 
-  private final ActorTestKit kit =
-      ActorTestKit.create(
-          "kv-browser",
-          // The election timeout is long, because the browser competes with the peers for the CPU.
-          ConfigFactory.parseString(
-                  """
-                  pekko-raft {
-                    http.admin-token = "%s"
-                    election-timeout { min = 800ms, max = 1600ms }
-                  }
-                  """
-                      .formatted(TOKEN))
-              .withFallback(ConfigFactory.load("in-memory.conf")));
-
+  private Path data;
+  private ActorTestKit kit;
   private Browser browser;
   private Route route;
   private ServerBinding binding;
 
   @BeforeAll
-  void serve() {
+  void serve(@TempDir Path directory) {
     browser = Browser.open();
-    RaftGroup group =
-        RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    route = Demo.route(kit.system(), group);
+    data = directory;
+    startDemo();
+  }
+
+  private void startDemo() {
+    // The timeouts are long, because the browser competes with the peers for the CPU.
+    var config =
+        ConfigFactory.parseMap(
+                Map.of(
+                    "pekko-raft.http.admin-token", TOKEN, "pekko-raft.data-dir", data.toString()))
+            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.load());
+    kit = ActorTestKit.create("kv-browser", config);
+    route = Demo.route(kit.system(), Demo.spawnGroup(kit.system()));
     binding = bind(0);
   }
 
@@ -69,8 +70,8 @@ class DashboardBrowserTest {
   void shutdown() {
     if (browser != null) {
       browser.close();
+      kit.shutdownTestKit();
     }
-    kit.shutdownTestKit();
   }
 
   @BeforeEach
@@ -111,8 +112,12 @@ class DashboardBrowserTest {
     return ".peer[data-peer=" + peer + "]";
   }
 
+  private static String button(String peer, String action) {
+    return row(peer) + " [data-action=" + action + "]";
+  }
+
   private void press(String peer, String action) {
-    browser.click(row(peer) + " [data-action=" + action + "]:not([disabled])");
+    browser.press(button(peer, action));
   }
 
   private void expandRow(String peer) {
@@ -158,7 +163,8 @@ class DashboardBrowserTest {
 
   @Test
   @DisplayName(
-      "a leader that is stopped from the page is replaced, and is a follower after its restart")
+      "a leader that is stopped from the page is replaced, and is a follower after its restart;"
+          + " the button keeps the focus, and ignores the second click of a double click")
   void stopsTheLeader() {
     var oldLeader = awaitLeader();
     press(oldLeader, "power");
@@ -169,6 +175,8 @@ class DashboardBrowserTest {
     browser.await("the ring shows two peers", () -> browser.text("#ring-svg").contains("2 of 3"));
     browser.await(
         "the page confirms the stop", () -> shownMessages().contains(oldLeader + " has stopped"));
+    assertThat(browser.hasFocus(button(oldLeader, "power"))).isTrue();
+    assertThat(browser.repeatPress(button(oldLeader, "power"))).isEmpty();
     press(oldLeader, "power");
     browser.await(oldLeader + " follows", () -> hasRole(oldLeader, "follower"));
     browser.await("the ring shows three peers", () -> browser.text("#ring-svg").contains("3 of 3"));
@@ -216,6 +224,16 @@ class DashboardBrowserTest {
   }
 
   @Test
+  @DisplayName("the message of an action replaces the message of the previous action")
+  void replacesMessage() {
+    put("color", "red");
+    browser.await("the key is new", () -> shownMessages().contains("color is new"));
+    put("color", "blue");
+    browser.await("the key is replaced", () -> shownMessages().contains("color is replaced"));
+    assertThat(shownMessages()).containsOnlyOnce("color is new");
+  }
+
+  @Test
   @DisplayName("the page can transfer leadership to a follower")
   void transfersLeadership() {
     var oldLeader = awaitLeader();
@@ -223,6 +241,9 @@ class DashboardBrowserTest {
     expandRow(successor);
     press(successor, "transfer");
     browser.await(successor + " leads", () -> browser.text("h1").equals(successor + " leads"));
+    browser.await("its row shows the new role", () -> hasRole(successor, "leader"));
+    assertThat(browser.find(button(successor, "transfer")).isDisplayed()).isTrue();
+    assertThat(browser.hasFocus(button(successor, "transfer"))).isTrue();
   }
 
   @Test
@@ -242,13 +263,22 @@ class DashboardBrowserTest {
 
   @Test
   @Order(Integer.MAX_VALUE) // Runs last, because the page keeps a row for the removed peer.
-  @DisplayName("the page can add a voter, and removes it again after a confirmation")
+  @DisplayName(
+      "a voter that the page has added runs after a restart of the demo, and is removed after a"
+          + " confirmation")
   void addsAndRemovesVoter() {
     browser.run("document.getElementById('add-id').value = 'p4'");
     browser.click("#add-form button");
     browser.await(
         "there are four voters, and the change is complete",
         () -> browser.text("#subline").equals("4 voters."));
+
+    browser.visit("about:blank");
+    kit.shutdownTestKit();
+    startDemo();
+    visit();
+    browser.await("p4 runs", () -> hasRole("p4", "follower") || hasRole("p4", "leader"));
+
     expandRow("p4");
     press("p4", "remove");
     browser.await(

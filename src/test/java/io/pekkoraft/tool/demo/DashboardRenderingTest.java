@@ -196,6 +196,17 @@ class DashboardRenderingTest {
   }
 
   @Test
+  @DisplayName("the longest possible peer id does not widen the page on a phone")
+  void longestName() {
+    var name = "W".repeat(64);
+    events.set(helloAndFrame(name, List.of(name), localPeer(name, "LEADER", name)));
+    visit(390);
+    browser.click(".peer-buttons .quiet");
+    browser.click("[data-action=remove]");
+    assertPageFitsScreen();
+  }
+
+  @Test
   @DisplayName("a long peer id loses its common prefix or its end, and a short id is unchanged")
   void shortensLongIds() {
     visit(1280);
@@ -266,12 +277,7 @@ class DashboardRenderingTest {
   }
 
   private void assertPageFitsScreen() {
-    assertThat(
-            browser.run(
-                "const root = document.documentElement;"
-                    + " return root.scrollWidth <= root.clientWidth"))
-        .as("the page fits the width of the screen")
-        .isEqualTo(true);
+    assertThat(browser.overflow()).as("the width beyond the screen").isZero();
   }
 
   @Test

@@ -19,14 +19,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** Tests the web page of the ticket office demo in a real browser. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(180)
 @FullTier
 class TicketOfficeBrowserTest {
@@ -37,7 +41,6 @@ class TicketOfficeBrowserTest {
       button.className = 'primary';
       document.body.append(button);
       const accent = getComputedStyle(button).backgroundColor;
-      button.disabled = true;
       button.setAttribute('aria-busy', 'true');
       const { opacity, backgroundColor } = getComputedStyle(button);
       button.remove();
@@ -85,9 +88,9 @@ class TicketOfficeBrowserTest {
   @AfterEach
   void noUnexpectedErrors() {
     // The browser logs the 409 response to a click on another customer's seat as an error, and
-    // the 503 for a read of the view during a slow election.
+    // the 503 or 504 for a read of the view during a slow election or without a majority.
     assertThat(browser.drainErrors())
-        .filteredOn(line -> !line.contains("409") && !line.matches("(?s).*/sales .*503.*"))
+        .filteredOn(line -> !line.contains("409") && !line.matches("(?s).*/sales .*50[34].*"))
         .isEmpty();
   }
 
@@ -107,15 +110,47 @@ class TicketOfficeBrowserTest {
     assertThat(browser.count(".seat")).isEqualTo(100);
     browser.click(seatSelector("A4"));
     browser.await("A4 is mine", () -> isMarked("A4", "mine"));
-    browser.await(
-        "the page confirms the sale", () -> browser.text("#says").startsWith("A4 is yours"));
+    awaitMessage("A4 is yours");
     new HttpTestClient(demo.port()).postAsync("/shows/hamlet/seats/A5?customer=bob").join().is(200);
     browser.await("A5 is shown as taken without a reload", () -> isMarked("A5", "taken"));
     browser.click(seatSelector("A5"));
-    browser.await(
-        "the page names the customer", () -> browser.text("#says").startsWith("A5 belongs to bob"));
+    awaitMessage("A5 belongs to bob");
     browser.click(seatSelector("A4"));
     browser.await("A4 is free", () -> !isMarked("A4", "mine"));
+  }
+
+  private void awaitMessage(String start) {
+    browser.await("the page says " + start, () -> browser.text("#says").startsWith(start));
+  }
+
+  @Test
+  @DisplayName("a double click buys a seat once, and a new tab shows the seat as the user's own")
+  void sameCustomerInNewTab() {
+    browser.press(seatSelector("A3"));
+    browser.await("A3 is mine", () -> isMarked("A3", "mine"));
+    assertThat(browser.repeatPress(seatSelector("A3"))).isEmpty();
+
+    browser.inNewTab(() -> {
+      visit();
+      browser.await("A3 is mine in the new tab", () -> isMarked("A3", "mine"));
+    });
+  }
+
+  @Test
+  @DisplayName("a message about a seat is withdrawn when the seat or the selected show changes")
+  void withdrawsMessages() {
+    var http = new HttpTestClient(demo.port());
+    http.postAsync("/shows/hamlet/seats/A8?customer=bob").join().is(200);
+    browser.await("A8 is taken", () -> isMarked("A8", "taken"));
+    browser.click(seatSelector("A8"));
+    awaitMessage("A8 belongs to bob");
+    http.delete("/shows/hamlet/seats/A8?customer=bob").is(200);
+    awaitMessage("Press a free seat");
+
+    browser.click(seatSelector("A8"));
+    awaitMessage("A8 is yours");
+    browser.find("#show option:last-child").click();
+    assertThat(browser.text("#says")).startsWith("Press a free seat");
   }
 
   @Test
@@ -132,10 +167,14 @@ class TicketOfficeBrowserTest {
   }
 
   @Test
-  @DisplayName("the page fits the screen of a phone")
+  @DisplayName("the page fits the screen of a phone, even with the longest customer name")
   void fitsPhone() {
     browser.resize(360, 740);
     browser.await("the nodes are shown", () -> browser.count(".node") == 3);
+    var sale = "/shows/hamlet/seats/A9?customer=" + "W".repeat(64);
+    new HttpTestClient(demo.port()).postAsync(sale).join().is(200);
+    browser.click(seatSelector("A9"));
+    awaitMessage("A9 belongs to");
     assertThat(browser.run("return document.documentElement.scrollWidth")).isEqualTo(360L);
   }
 
@@ -152,8 +191,12 @@ class TicketOfficeBrowserTest {
     browser.await("A7 is mine", () -> isMarked("A7", "mine"));
 
     assertThat(browser.run(PENDING_LOOK)).isEqualTo(List.of("1", true));
-    browser.click("#next-action");
+    browser.press("#next-action");
 
+    browser.await(
+        "the button offers a start", () -> browser.text("#next-action").startsWith("Start"));
+    assertThat(browser.hasFocus("#next-action")).isTrue();
+    assertThat(browser.repeatPress("#next-action")).isEmpty();
     browser.await("all steps are completed", () -> browser.count("#steps .done") == 5);
     assertThat(browser.text("#steps"))
         .contains("won the election", "moved 3 shards", "No confirmed sale is missing");
@@ -182,6 +225,26 @@ class TicketOfficeBrowserTest {
 
     browser.await("the node has caught up", () -> number(killed + " .commit") > commitIndex);
     awaitBalancedShards();
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE) // Runs last, because n2 stays down.
+  @DisplayName("after two kills, the page says why nothing sells, before and after a node's start")
+  void explainsOutage() throws Exception {
+    browser.click("[aria-label='Kill n1']");
+    browser.click("[aria-label='Kill n2']");
+    browser.await(
+        "the page names the missing majority",
+        () -> browser.text("#outage").contains("needs a majority"));
+    browser.await("n3 has downed itself", () -> browser.count(".shard:not(.lost)") == 0);
+
+    browser.click("[aria-label='Start n1']");
+
+    browser.await(
+        "the page says what the nodes wait for",
+        () -> browser.text("#outage").contains("form a new Pekko Cluster"));
+    browser.saveScreenshot("outage");
+    awaitUntil(() -> browser.text("#outage").isEmpty());
   }
 
   private void awaitBalancedShards() {

@@ -242,6 +242,17 @@ public final class PeerStorage {
         .toList();
   }
 
+  /** Returns the peers of the group that have durable data on this node. This method blocks. */
+  public static List<PeerId> storedPeers(
+      ActorSystem<?> system, String group, PeerSettings settings) {
+    if (usesJournalInMemory(settings)) {
+      return List.of();
+    }
+    return usesEmbeddedJournal(settings)
+        ? peersInEmbeddedJournal(system, group, settings)
+        : peersWithSnapshots(group, settings);
+  }
+
   /**
    * Creates the snapshot directory of a peer that uses a journal plugin other than the embedded
    * journal. The persistence ids in such a journal cannot be listed, so {@link GroupDeletion} finds

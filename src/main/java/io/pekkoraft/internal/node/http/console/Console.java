@@ -26,6 +26,7 @@ public final class Console extends AllDirectives {
           "console.css",
           "console.html",
           "console.js",
+          "controls.js",
           "dom.js",
           "entities.js",
           "group.js",

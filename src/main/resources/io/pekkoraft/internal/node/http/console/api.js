@@ -87,7 +87,7 @@ export async function request(method, path, body, type = 'application/json') {
   try {
     response = await send(path, { method, body, headers: body === undefined ? {} : { 'Content-Type': type } });
   } catch {
-    throw new RequestFailed(0, 'The node does not answer.');
+    throw new RequestFailed(0, 'The node did not answer.');
   }
   if (!response.ok) {
     throw new RequestFailed(response.status, await reason(response));

@@ -50,12 +50,23 @@ const drawn = new WeakMap();
 
 /**
  * Replaces the element's children with the result of `children(data)`. Does nothing if `data` is the same as in the
- * previous call for this element, so that the focus, the text selection and open tooltips are preserved.
+ * previous call for this element, so that the text selection and open tooltips are preserved. The keyboard focus moves
+ * to the same link or button among the new children, or else to the control that has taken its place.
  */
 export function redraw(element, data, children) {
   const key = JSON.stringify(data);
   if (drawn.get(element) !== key) {
     drawn.set(element, key);
+    const focused = document.activeElement;
+    const position = controlsIn(element).indexOf(focused);
     element.replaceChildren(...children(data));
+    if (position >= 0) {
+      const controls = controlsIn(element);
+      const successor = controls.find((it) => identityOf(it) === identityOf(focused)) ?? controls[position] ?? controls.at(-1);
+      successor?.focus({ preventScroll: true });
+    }
   }
 }
+
+const controlsIn = (element) => [...element.querySelectorAll('a, button')];
+const identityOf = (control) => control.href ?? control.ariaLabel ?? control.textContent;

@@ -3,6 +3,8 @@
 
 import { $, el, redraw, text } from './dom.js';
 import { getJson, keepDigits, post } from './api.js';
+import { offerMore, passFocus } from './controls.js';
+import { readNow } from './units.js';
 
 /**
  * The kinds of look-up, keyed by the last segment of their path. `field` is the request field that takes the user's
@@ -18,6 +20,10 @@ const SUBJECTS = {
   find: { field: 'tag', cursor: 'after', batch: 50, hint: 'tag, or empty for all', found: 'Events, in the order of their offsets.', none: 'There is no such event.' },
 };
 const MAX_BATCH_CHARACTERS = 1 << 20;
+const TYPE_SEPARATOR = '|'; // Pekko's PersistenceId.DefaultSeparator
+const MAX_SEARCHED_TYPES = 20;
+const MAX_SUGGESTIONS_PER_TYPE = 5;
+const INTRODUCTION = $('lookup-note').textContent;
 
 let listedAt = null; // The cluster's health (`condition`) when the namespaces were last listed.
 let lookups = 0; // Identifies the latest look-up, so that a late answer to an earlier one is dropped.
@@ -27,6 +33,9 @@ let name = ''; // The prefix, id or tag to look up. The input element would drop
 /** Shows the form if the cluster has an event store and the server allows reading the application's data. */
 export function offerEntities({ eventStore, access, condition }) {
   $('entities-card').hidden = !eventStore;
+  if ($('lookup').hidden && access.payloads) {
+    clear();
+  }
   $('lookup').hidden = !access.payloads;
   if (!access.payloads) {
     text($('lookup-note'), 'Entities need the admin token, which this server accepts only over HTTPS, on a loopback address, or with pekko-raft.trusted-network = on.');
@@ -56,10 +65,18 @@ function choose(action, newName) {
 
 const timeOf = (input) => (input.disabled || !input.value ? undefined : new Date(input.valueAsNumber).toISOString());
 
-function lookUp() {
+function clear() {
   lookups++;
-  $('ids').replaceChildren();
-  $('stored').replaceChildren();
+  for (const list of [$('ids'), $('stored')]) {
+    passFocus(list, $('lookup-note'));
+    list.replaceChildren();
+  }
+  $('more').hidden = true;
+  text($('lookup-note'), INTRODUCTION);
+}
+
+function lookUp() {
+  clear();
   load($('subject').value, { namespace: $('namespace').value, [field]: name || undefined, since: timeOf($('since')), until: timeOf($('until')) });
 }
 
@@ -74,7 +91,6 @@ async function load(action, request) {
   const wanted = list.children.length + batch;
   let characters = 0;
   let page;
-  $('more').hidden = true;
   text($('lookup-note'), 'Searching\u2026');
   try {
     do {
@@ -87,9 +103,18 @@ async function load(action, request) {
       list.append(...rowsOf(page, request));
       request = { ...request, [cursor]: page.next };
     } while ('next' in page && list.children.length < wanted && characters < MAX_BATCH_CHARACTERS);
-    $('more').hidden = !('next' in page);
-    $('more').onclick = () => load(action, request);
-    text($('lookup-note'), (list.children.length || 'next' in page ? found : none) + (page.group ? ` The id belongs to group ${page.group}.` : ''));
+    offerMore($('more'), list, 'next' in page && (() => load(action, request)));
+    const isFound = list.children.length || 'next' in page;
+    text($('lookup-note'), [isFound ? found : none, page.group && `The id belongs to group ${page.group}.`, readNow()].filter(Boolean).join(' '));
+    const entered = request.prefix ?? request.id;
+    if (!isFound && entered && !entered.includes(TYPE_SEPARATOR)) {
+      const ids = await withEntityType(entered, request.namespace).catch(() => []);
+      if (lookup === lookups) {
+        const example = ids[0] ?? `Type${TYPE_SEPARATOR}${entered}`;
+        $('lookup-note').append(` A persistence id usually starts with the entity's type, as in ${example}.`);
+        $('ids').append(...ids.map((id) => el('li', {}, link(id, request.namespace, action === 'list' ? 'events' : action))));
+      }
+    }
   } catch (failure) {
     if (lookup === lookups) {
       text($('lookup-note'), failure.message);
@@ -97,15 +122,26 @@ async function load(action, request) {
   }
 }
 
+/**
+ * Returns stored persistence ids whose entity id starts with `entityId`. The store can search only by prefix, so the
+ * entity types are taken from one page of all ids, which is a sample because its order is that of a hash.
+ */
+async function withEntityType(entityId, namespace) {
+  const list = async (request) => (await (await post('raft/entities/list', { namespace, ...request })).json()).ids;
+  const types = new Set((await list({})).map((id) => id.slice(0, id.indexOf(TYPE_SEPARATOR) + 1)).filter(Boolean));
+  const searches = [...types].slice(0, MAX_SEARCHED_TYPES).map((type) => list({ prefix: type + entityId, limit: MAX_SUGGESTIONS_PER_TYPE }));
+  return (await Promise.all(searches)).flat().sort();
+}
+
 function rowsOf({ ids, items }, request) {
   return ids ? ids.map((id) => el('li', {}, link(id, request.namespace)))
     : items.map((item) => itemRow(item, 'id' in request ? '' : link(item.id, request.namespace)));
 }
 
-function link(id, namespace) {
+function link(id, namespace, action = 'events') {
   const open = () => {
     $('namespace').value = namespace;
-    choose('events', id);
+    choose(action, id);
     lookUp();
   };
   return el('button', { type: 'button', onclick: open }, id);
@@ -132,6 +168,8 @@ $('subject').addEventListener('change', () => {
   choose(action, action === 'find' || field === 'tag' ? '' : name);
   if (name) {
     lookUp();
+  } else {
+    clear();
   }
 });
 $('lookup').addEventListener('submit', (event) => {

@@ -4,7 +4,8 @@
 
 import { $, el, number, redraw, text } from './dom.js';
 import { getJson, keepDigits, post } from './api.js';
-import { UNKNOWN, age, bytes, duration, plural } from './units.js';
+import { messageLine, offerMore } from './controls.js';
+import { UNKNOWN, age, bytes, duration, plural, readNow } from './units.js';
 
 const PAGE = 50;
 const COLORS = { running: 'healthy', waiting: 'degraded', unknown: 'degraded', failing: 'unavailable', stopped: 'unavailable' };
@@ -17,7 +18,9 @@ const GAPS = {
   missed: { text: 'the projection has missed events', color: 'unavailable' },
 };
 
-const bodies = new Map(); // projection name -> the two tbody elements for its heading and for its instances
+let bodies = new Map(); // projection name -> the two tbody elements for its heading and for its instances
+const detailsNote = messageLine($('details-note'));
+let detailsOf = null; // The name of the projection whose details are shown.
 let isPolling = false;
 let requests = 0; // Identifies the latest request, so that a late answer to an earlier one is dropped.
 
@@ -44,15 +47,19 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
   text($('projections-note'), [
     silentGroups.length ? `The list may be incomplete: no answer from ${plural(silentGroups.length, 'group')}.` : '',
     silentNodes.length ? `It is unknown which projection instances run on ${silentNodes.join(', ')}.` : ''].join(' ').trim());
+  detailsNote.update(new Map(projections.map(({ name, state }) => [name, state])));
+  if (detailsOf !== null && !silentGroups.length && !projections.some(({ name }) => name === detailsOf)) {
+    clearDetails();
+  }
   redraw($('projections'), projections.map(({ name }) => name), (names) => {
-    bodies.clear();
-    names.forEach((name) => bodies.set(name, [el('tbody', { 'data-projection': name }), el('tbody', { 'data-instances': name })]));
+    // Existing rows are kept, so that their buttons can keep the focus.
+    bodies = new Map(names.map((name) => [name, bodies.get(name) ?? [el('tbody', { 'data-projection': name }), el('tbody', { 'data-instances': name })]]));
     return [$('projections').tHead, ...[...bodies.values()].flat()];
   });
   for (const { name, state, view, instances, skipped, partitionOffsets, rebuild, gap, heldBack } of projections) {
     const [heading, body] = bodies.get(name);
-    // The sizes and counts change all the time, so they are set separately. Redrawing the heading for each change would
-    // take the focus from its buttons.
+    // The sizes and counts change all the time, so they are set separately. Redrawing the heading for each change could
+    // replace a button during a click.
     redraw(heading, { name, state, gap, access, skipped, tables: view && view.tables.map((it) => it.name), hasFailed: instances.some((it) => it.lastFailure) }, headingRow);
     text(heading.querySelector('small'), [view && size(view), rebuild && rebuildText(rebuild), GAPS[gap]?.text,
       heldBack && `holds back ${plural(heldBack.events, 'deleted event')} from erasure`].filter(Boolean).join('; '));
@@ -105,31 +112,39 @@ function instanceRow({ key, state, nodes, offset, lagMillis, failuresInARow, las
 
 const partitionRow = ([key, offset]) => el('tr', { class: 'optional' }, el('td', { colspan: 3 }, `partition ${key}`), el('td', { colspan: 3 }, offset));
 
+function clearDetails(keepsSearch = false) {
+  requests++;
+  detailsOf = null;
+  $('row-search').hidden = !keepsSearch;
+  $('more-rows').hidden = true;
+  $('details').replaceChildren();
+  detailsNote.show();
+}
+
 /**
  * Sends a request about one projection, which may require the admin token. `show` is called with the response, and
- * returns a note for the user.
+ * returns a note for the user. The note of a change stays while `holds` is true for the states of the projections.
  */
-async function send(action, name, body, show) {
-  const request = ++requests;
-  $('row-search').hidden = action !== 'rows';
-  $('more-rows').hidden = true;
+async function send(action, name, body, show, holds) {
   if (!body.after) {
-    $('details').replaceChildren();
+    clearDetails(action === 'rows');
   }
+  detailsOf = name;
+  const request = ++requests;
   try {
     const response = await post(`raft/projections/${action}?name=${encodeURIComponent(name)}`, body);
     const result = JSON.parse(await response.text(), keepDigits);
     if (request === requests) {
-      text($('details-note'), show(result));
+      detailsNote.show(holds ? show(result) : `${show(result)} ${readNow()}`, { holds });
     }
   } catch (failure) {
     if (request === requests) {
-      text($('details-note'), failure.message);
+      detailsNote.show(failure.message);
     }
   }
 }
 
-const change = (action, name, note) => send(action, name, {}, () => note);
+const change = (action, name, note) => send(action, name, {}, () => note, (states) => (states.get(name) === 'paused') === (action === 'pause'));
 
 function addDetail(title, subtitle, content) {
   $('details').append(el('li', {}, el('div', {}, el('b', {}, title), el('small', {}, subtitle)), el('pre', {}, content)));
@@ -161,10 +176,9 @@ function showRows(name, table, prefix, after) {
     event.preventDefault();
     showRows(name, table, $('row-prefix').value);
   };
-  send('rows', name, { table, prefix, after, limit: PAGE }, ({ rows, next }) => {
+  return send('rows', name, { table, prefix, after, limit: PAGE }, ({ rows, next }) => {
     rows.forEach(({ key, value, unreadable }) => addDetail(key, '', unreadable ? `The row can't be read: ${unreadable}` : JSON.stringify(value, null, 2)));
-    $('more-rows').hidden = next === null;
-    $('more-rows').onclick = () => showRows(name, table, prefix, next);
-    return $('details').children.length ? `Rows of ${title}, in the order of their keys.` : `${table ? `Table ${table}` : name} has no ${prefix ? 'such row' : 'rows'}.`;
+    offerMore($('more-rows'), $('details'), next !== null && (() => showRows(name, table, prefix, next)));
+    return $('details').children.length ? `Rows of ${title}, in the order of their keys.` : `${table ? `Table ${table}` : name} has no ${prefix ? 'such row. The search matches only the start of a key' : 'rows'}.`;
   });
 }

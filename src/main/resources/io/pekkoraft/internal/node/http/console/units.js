@@ -30,5 +30,8 @@ function coarse(milliseconds) {
 
 export const age = (time, now) => (Date.parse(now) - Date.parse(time) < 60_000 ? 'just now' : `${elapsed(time, now)} ago`);
 
+/** Returns a sentence that dates the result of a look-up, which the page does not refresh. */
+export const readNow = () => `Read at ${new Date().toLocaleTimeString('en-GB')}.`;
+
 /** Formats a count with the singular or plural of a noun, as in "1 node" or "3 nodes". */
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;

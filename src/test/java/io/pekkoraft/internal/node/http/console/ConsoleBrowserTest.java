@@ -59,6 +59,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 
@@ -80,6 +82,12 @@ class ConsoleBrowserTest {
   private static final String BUSY_MACHINE =
       "pekko-raft.election-timeout { min = 800ms, max = 1600ms }";
 
+  /**
+   * The projections run on n4, where a skip must wait until its instance has polled the order and
+   * failed again. The other nodes keep the default, because some tests wait for their timeouts.
+   */
+  private static final String PATIENT_OPERATOR = "pekko-raft.client.timeout = 60s";
+
   /** With another provider, the library ends neither a second cluster nor the last node. */
   private static final String WITHOUT_DOWNING =
       """
@@ -98,7 +106,7 @@ class ConsoleBrowserTest {
     return ConfigFactory.parseString(
         "pekko.cluster.app-version = 2.4.1, pekko-raft.placement.role = store\n"
             + (zone == null
-                ? ""
+                ? PATIENT_OPERATOR
                 : "pekko.cluster.roles = [store], pekko-raft.placement.zone = " + zone));
   }
 
@@ -206,8 +214,7 @@ class ConsoleBrowserTest {
             "the page begins with " + headline,
             () -> browser.text("main").replaceFirst("^\\W+", "").startsWith(headline + "\n"));
         assertThat(browser.read("h1", WebElement::getRect).getY()).isLessThan(150);
-        assertThat(browser.run("return document.documentElement.scrollWidth"))
-            .isEqualTo(browser.run("return document.documentElement.clientWidth"));
+        assertThat(browser.overflow()).isZero();
         browser.saveScreenshot(name + "-" + scheme + "-" + width);
       }
     }
@@ -265,16 +272,19 @@ class ConsoleBrowserTest {
     browser.find("#namespace").sendKeys("b");
     browser.click("#lookup button");
     awaitText("#ids", "thing:<i>lamp");
-    browser.click("#ids button");
+    browser.press("#ids button");
     awaitItems("the oldest first", 50);
-    browser.click("#more");
+    assertThat(browser.hasFocus("#lookup-note")).isTrue();
+    browser.press("#more");
     awaitItems("the oldest first", 51);
+    assertThat(browser.hasFocus("#stored")).isTrue();
     browser.find("#subject [value=snapshots]").click();
     awaitItems("the newest first", 2);
     browser.find("#subject [value=state]").click();
     awaitItems("its revision", 1);
 
     browser.find("#subject [value=find]").click();
+    assertThat(browser.text("#entities-card")).doesNotContain("its revision");
     browser.find("#entity").sendKeys("a\n");
     awaitItems("their offsets", 50);
     browser.find("#entity").sendKeys(Keys.BACK_SPACE);
@@ -285,6 +295,49 @@ class ConsoleBrowserTest {
     browser.click("#lookup button");
     awaitText("#stored", "Show|hamlet");
     assertSaysFirst("search", HEALTHY);
+  }
+
+  private void useToken() {
+    browser.run("sessionStorage.setItem('pekko-raft-token', '" + TOKEN + "')");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"list", "events"})
+  @Order(2)
+  @DisplayName("a look-up of an entity id without its type offers the entity's persistence id")
+  void suggestsPersistenceId(String subject) throws Exception {
+    sell("F1");
+    useToken();
+    awaitText("#entities-card", "Entities");
+    browser.find("#subject [value=" + subject + "]").click();
+    browser.find("#entity").sendKeys("hamlet\n");
+
+    awaitText("#lookup-note", "as in Show|hamlet.");
+    browser.click("#ids button");
+    awaitText("#stored", "\"seat\": \"F1\"");
+  }
+
+  @Test
+  @Order(2)
+  @DisplayName("long names do not widen the page on a phone")
+  void longNames() {
+    browser.resize(390, 900);
+    browser.click("[data-group=events-3]");
+    awaitText("#peers", "leader");
+
+    // The script also measures, because the next status would restore the names.
+    var overflow =
+        browser.run(
+            """
+            for (const name of document.querySelectorAll(arguments[0])) {
+              name.textContent = 'W'.repeat(64);
+            }
+            return document.documentElement.scrollWidth - document.documentElement.clientWidth;
+            """,
+            "#self, #subline, #h-peers, #peers tbody :is(th, th + td), #nodes tbody th,"
+                + " #lookup-note");
+
+    assertThat(overflow).isEqualTo(0L);
   }
 
   private void awaitItems(String note, int count) {
@@ -358,7 +411,7 @@ class ConsoleBrowserTest {
                         new IllegalStateException("<b>ann</b> is unknown"))));
     n4.systemActorOf(ProjectionBehavior.create(view), "view", Props.empty());
     n4.systemActorOf(ProjectionBehavior.create(mail), "mail", Props.empty());
-    browser.run("sessionStorage.setItem('pekko-raft-token', '" + TOKEN + "')");
+    useToken();
 
     awaitText("[data-projection=mail]", "failing");
     assertThat(browser.text("main")).doesNotContain("ann</b>");
@@ -380,8 +433,17 @@ class ConsoleBrowserTest {
     browser.click("[data-projection=mail] [name='Skipped events']");
     awaitText("#details", "java.lang.IllegalStateException. The operator has skipped the event.");
 
-    browser.click("[data-projection=mail] [name=Pause]");
+    browser.press("[data-projection=mail] [name=Pause]");
     awaitText("[data-instances=mail]", "paused");
+    var resume = "[data-projection=mail] [name=Resume]";
+    browser.await("Resume has taken the place of Pause", () -> browser.hasFocus(resume));
+    assertThat(browser.repeatPress(resume)).isEmpty();
+
+    browser.click("[data-projection=last-sales] [name=Pause]");
+    awaitText("[data-projection=last-sales]", "Resume");
+    awaitText("#details-note", "Paused last-sales.");
+    await(admin.resume("last-sales"));
+    browser.await("the note is withdrawn", () -> browser.text("#details-note").isEmpty());
 
     await(admin.pause("last-sales"));
     await(admin.setOffset("last-sales", view.projectionId().key(), 0, /* force= */ true));
@@ -409,7 +471,7 @@ class ConsoleBrowserTest {
               }
             });
     n4.systemActorOf(ProjectionBehavior.create(view), "seating", Props.empty());
-    browser.run("sessionStorage.setItem('pekko-raft-token', '" + TOKEN + "')");
+    useToken();
 
     awaitText("[data-projection=seating]", "61 rows");
     assertThat(browser.text("[data-projection=seating]"))
@@ -418,8 +480,9 @@ class ConsoleBrowserTest {
 
     browser.click("[data-projection=seating] [name='Rows of seats-by-row']");
     awaitRows("Rows of table seats-by-row of seating", 50);
-    browser.click("#more-rows");
+    browser.press("#more-rows");
     awaitRows("Rows of table seats-by-row of seating", 60);
+    assertThat(browser.hasFocus("#details")).isTrue();
     assertThat(browser.find("#more-rows").isDisplayed()).isFalse();
     browser.find("#row-prefix").sendKeys("B\n");
     awaitRows("Rows of table seats-by-row of seating", 3);
@@ -442,11 +505,12 @@ class ConsoleBrowserTest {
   @DisplayName("with one node of three dead, the page says so first, and so does ctl")
   void oneNodeDead() throws Exception {
     awaitText("h1", HEALTHY);
+    browser.press("[data-group=events-3]");
 
     kill("n3");
 
     awaitText("#subline", "17 of 17 groups are under-replicated. Reads and writes continue.");
-    browser.click("[data-group=events-3]");
+    assertThat(browser.hasFocus("[data-group=events-3]")).as("the redrawn tile").isTrue();
     awaitText("#peers", "leader");
     awaitText("#peers", "does not answer");
     assertSaysFirst("degraded", "1 of 4 nodes is down: n3");
