@@ -17,21 +17,18 @@ import java.util.stream.Stream;
  * rolling change, so a difference is reported and not rejected.
  */
 record SharedSettings(Map<String, String> values) {
-  private static final BiFunction<Config, String, String> DURATION =
-      (config, key) -> SettingsReader.text(config.getDuration(key));
-
   /** For each key, the function that returns the same text for all spellings of a value. */
   private static final Map<String, BiFunction<Config, String, String>> READERS =
       Map.of(
-          "pekko-raft.archive.base-interval", DURATION,
-          "pekko-raft.archive.retention", DURATION,
-          "pekko-raft.downing.lease", DURATION,
-          "pekko-raft.downing.stop-margin", DURATION,
+          "pekko-raft.archive.base-interval", SharedSettings::duration,
+          "pekko-raft.archive.retention", SharedSettings::duration,
+          "pekko-raft.downing.lease", SharedSettings::duration,
+          "pekko-raft.downing.stop-margin", SharedSettings::duration,
           "pekko-raft.downing.trust-refused-connections",
               (config, key) -> config.getBoolean(key) ? "on" : "off",
-          "pekko-raft.event-store.erase-within", DURATION,
+          "pekko-raft.event-store.erase-within", SharedSettings::duration,
           "pekko-raft.node.tcp.max-frame-size", (config, key) -> config.getBytes(key) + " bytes",
-          "pekko-raft.placement.lost-after", DURATION,
+          "pekko-raft.placement.lost-after", SharedSettings::duration,
           "pekko-raft.placement.role", (config, key) -> '"' + config.getString(key) + '"',
           "pekko-raft.reads.max-clock-drift", (config, key) -> "" + config.getDouble(key));
 
@@ -41,6 +38,10 @@ record SharedSettings(Map<String, String> values) {
     Map<String, String> values = new TreeMap<>();
     READERS.forEach((key, reader) -> values.put(key, reader.apply(config, key)));
     return new SharedSettings(values);
+  }
+
+  private static String duration(Config config, String key) {
+    return SettingsReader.text(config.getDuration(key));
   }
 
   static Stream<Problem> problems(SortedMap<String, SharedSettings> byNode) {
