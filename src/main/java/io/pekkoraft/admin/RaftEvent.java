@@ -526,7 +526,7 @@ public sealed interface RaftEvent {
   record DataLost(String group, PeerId peer, String loss) implements RaftEvent {
     @Override
     public String description() {
-      return "has lost data and waits for its repair: " + loss;
+      return "has lost data, or can't read it, and waits for its repair: " + loss;
     }
 
     @Override
@@ -595,8 +595,8 @@ public sealed interface RaftEvent {
             "the size limit for a command was exceeded. Send smaller commands, or raise"
                 + " pekko-raft.proposals.max-command-size";
         case NOT_SERIALIZABLE ->
-            "serialization failed. Let the command's class implement CborSerializable, or bind a"
-                + " serializer to it. If `pekko-raft ctl status` shows that the state can't be"
+            "serialization failed, or would change the command. The caller's error names the"
+                + " cause. If `pekko-raft ctl status` shows that the state can't be"
                 + " serialized, correct the state's class instead";
       };
     }
@@ -617,9 +617,10 @@ public sealed interface RaftEvent {
     public String description() {
       return "can't apply the entry at index "
           + index
-          + ", so it applies no later entries and keeps retrying. If this persists, fix the command"
-          + " handler or skip the entry with `pekko-raft ctl skip-entry`. Cause: "
-          + reason;
+          + ", so it applies no later entries and keeps retrying. Cause: "
+          + reason
+          + " If this persists, correct the cause. As a last resort, `pekko-raft ctl skip-entry`"
+          + " discards the command.";
     }
 
     @Override

@@ -109,6 +109,28 @@ public final class DivergenceScenarios {
     assertThat(quarantined(cluster)).isEmpty();
   }
 
+  /** The states are first compared under a new leader, which has answered no command. */
+  public static void formerLeaderHasAnswered(long seed) {
+    Till.run(
+        seed,
+        3,
+        "",
+        (cluster, till) -> {
+          var former = cluster.awaitLeader();
+          var successor = cluster.others(former).getFirst();
+          till.setFee(former, CHANGED_FEE);
+          till.setFee(successor, CHANGED_FEE + 1);
+          charge(cluster);
+
+          cluster.admin().transfer(former, Optional.of(successor));
+
+          awaitQuarantined(cluster, cluster.peers());
+          assertThat(cluster.peers())
+              .filteredOn(peer -> differencesOf(cluster, peer).toString().contains("As the leader"))
+              .containsExactly(former);
+        });
+  }
+
   /** The leader's handler was changed. The majority takes over, and its state repairs the group. */
   public static void outvotedLeader(long seed) {
     Till.run(

@@ -25,6 +25,12 @@ class DivergenceTest {
   }
 
   @Test
+  @DisplayName("the explanation names the peer that gave results, not the one that compared states")
+  void formerLeaderHasAnswered() {
+    overSeeds(2, DivergenceScenarios::formerLeaderHasAnswered);
+  }
+
+  @Test
   @DisplayName("the group can be repaired from an outvoted peer, including a peer that is down")
   void rightMinority() {
     overSeeds(4, DivergenceScenarios::rightMinority);

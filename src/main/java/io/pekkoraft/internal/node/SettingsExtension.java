@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.pekko.RefusedStart;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.UnknownSettingsCheck;
 import io.pekkoraft.internal.core.common.util.SupportedStack;
+import io.pekkoraft.internal.core.transport.tcp.OpenPorts;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -33,6 +34,7 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
     IgnoredIncludes.refuse(config, system.dynamicAccess().classLoader());
     UnknownSettingsCheck.refuse(config);
     LocalJournalCheck.run(config);
+    OpenPorts.refuse(system);
     if (IncludedConfigs.hasCluster(config)) {
       RejoinGuard.run(system);
     }

@@ -103,6 +103,7 @@ public final class PlainValuesModule extends SimpleModule {
   public void setupModule(SetupContext context) {
     super.setupModule(context);
     context.appendAnnotationIntrospector(new SealedTypes());
+    context.addDeserializationProblemHandler(new SealedTypeNames.FormerlyOpen());
     context.addAbstractTypeResolver(new OrderedCollections());
     context.addBeanSerializerModifier(new RecordGetters(application));
     context.appendAnnotationIntrospector(new TimeZones());

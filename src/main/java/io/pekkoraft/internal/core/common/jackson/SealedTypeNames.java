@@ -2,8 +2,11 @@ package io.pekkoraft.internal.core.common.jackson;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.DatabindContext;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
+import com.fasterxml.jackson.databind.jsontype.TypeIdResolver;
 import com.fasterxml.jackson.databind.jsontype.impl.TypeIdResolverBase;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -65,6 +68,15 @@ public final class SealedTypeNames extends TypeIdResolverBase {
    */
   public static boolean isSealed(Class<?> type) {
     return type.isSealed() && !type.isEnum() && !type.getName().startsWith("java.");
+  }
+
+  /** Reads an object without a subtype name, which was stored before its class was sealed. */
+  static final class FormerlyOpen extends DeserializationProblemHandler {
+    @Override
+    public @Nullable JavaType handleMissingTypeId(
+        DeserializationContext context, JavaType declared, TypeIdResolver names, String failure) {
+      return names instanceof SealedTypeNames && declared.isConcrete() ? declared : null;
+    }
   }
 
   private static Stream<Class<?>> concreteSubtypes(Class<?> type) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.group.client;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,9 @@ final class LeaderHints {
    */
   private final Map<PeerId, String> versionMismatches = new TreeMap<>();
 
+  /** The error messages from peers whose states are quarantined. */
+  private final Map<PeerId, String> quarantines = new TreeMap<>();
+
   LeaderHints(PeerTransport transport) {
     this.transport = transport;
   }
@@ -35,11 +39,17 @@ final class LeaderHints {
     } else {
       versionMismatches.remove(from);
     }
+    if (StateQuarantine.isDescribedIn(reply.getMessage())) {
+      quarantines.put(from, reply.getMessage());
+    } else {
+      quarantines.remove(from);
+    }
   }
 
   void clear() {
     namedBy.clear();
     versionMismatches.clear();
+    quarantines.clear();
   }
 
   /**
@@ -57,6 +67,7 @@ final class LeaderHints {
         .flatMap(hint -> hint.getValue().flatMap(it -> unreachable(hint.getKey(), it)).stream())
         .findFirst()
         .or(this::versionMismatch)
+        .or(() -> quarantines.values().stream().findFirst())
         .orElse("Check that a quorum of the peers is running.");
   }
 

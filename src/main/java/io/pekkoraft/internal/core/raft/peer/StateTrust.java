@@ -21,6 +21,7 @@ public final class StateTrust {
   private Optional<Replay> replay = Optional.empty();
   private Optional<StateQuarantine> failedReplay = Optional.empty();
   private boolean isRepairSource;
+  private LogIndex answeredThrough = LogIndex.ZERO;
 
   private record Announcement(LogPosition entry, StateQuarantine quarantine) {}
 
@@ -90,6 +91,18 @@ public final class StateTrust {
     return replay.isEmpty();
   }
 
+  /** Records that this peer, as the leader, has answered the command at {@code index}. */
+  public void onAnswered(LogIndex index) {
+    // A quarantine that has been announced must equal the one that is applied later.
+    if (announcement.isEmpty() || quarantine().isEmpty()) {
+      answeredThrough = index;
+    }
+  }
+
+  public LogIndex answeredThrough() {
+    return answeredThrough;
+  }
+
   /** Stops the answers already before the peer applies the entry that quarantines its state. */
   public void announce(LogPosition entry, StateQuarantine quarantine) {
     announcement = Optional.of(new Announcement(entry, quarantine));
@@ -103,7 +116,8 @@ public final class StateTrust {
   public void failReplay(LogIndex foundAt) {
     failedReplay =
         replay.map(it ->
-            new StateQuarantine(StateQuarantine.Cause.REPLAY_DIFFERS, it.from(), foundAt, false));
+            new StateQuarantine(
+                StateQuarantine.Cause.REPLAY_DIFFERS, it.from(), foundAt, LogIndex.ZERO));
   }
 
   /** Ends the replay, because its state was verified, chosen by an operator, or replaced. */

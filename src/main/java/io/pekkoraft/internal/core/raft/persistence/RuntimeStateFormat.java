@@ -81,11 +81,11 @@ final class RuntimeStateFormat {
       out.writeInt(state.formatVersion());
       out.writeBoolean(state.differences().own().isPresent());
       if (state.differences().own().orElse(null)
-          instanceof StateQuarantine(var cause, var equalAt, var foundAt, var wasLeader)) {
+          instanceof StateQuarantine(var cause, var equalAt, var foundAt, var answeredThrough)) {
         out.writeByte(cause.ordinal());
         out.writeLong(equalAt.value());
         out.writeLong(foundAt.value());
-        out.writeBoolean(wasLeader);
+        out.writeLong(answeredThrough.value());
       }
       out.writeInt(state.differences().outvoted().size());
       for (var outvoted : state.differences().outvoted()) {
@@ -142,7 +142,7 @@ final class RuntimeStateFormat {
                     cause,
                     LogIndex.of(in.readLong()),
                     LogIndex.of(in.readLong()),
-                    in.readBoolean()));
+                    LogIndex.of(in.readLong())));
       }
       for (var left = in.readInt(); left > 0; left--) {
         outvoted.add(

@@ -126,13 +126,7 @@ public final class TcpTransport implements NodeTransport {
     // An unresolved address fails below, with the reason.
     if (!isNetworkTrusted && !bindAddress.isUnresolved() && isOpenToAnyone()) {
       disconnect();
-      throw new IllegalArgumentException(
-          "This node would listen on "
-              + bindAddress.getHostString()
-              + " without mutual TLS, so any process that reaches it could read and delete all"
-              + " data. Turn on mutual TLS as docs/operations/security.md describes, or listen on"
-              + " 127.0.0.1 (pekko.remote.artery.canonical.hostname and bind.hostname). "
-              + TrustedNetwork.ADVICE);
+      throw OpenPorts.refusal(bindAddress);
     }
     this.listener = listener;
     var bootstrap = new ServerBootstrap();
@@ -164,7 +158,7 @@ public final class TcpTransport implements NodeTransport {
 
   @Override
   public boolean isOpenToAnyone() {
-    return tls.filter(NodeTls::isMutual).isEmpty() && !bindAddress.getAddress().isLoopbackAddress();
+    return OpenPorts.isOpen(bindAddress, tls);
   }
 
   @Override

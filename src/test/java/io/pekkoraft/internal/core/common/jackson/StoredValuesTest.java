@@ -104,6 +104,25 @@ class StoredValuesTest {
         .hasMessageContaining("@JsonAlias(\"balance\")");
   }
 
+  static sealed class Animal {
+    String name;
+  }
+
+  static final class Dog extends Animal {}
+
+  record Adopted(Animal animal) implements CborSerializable {}
+
+  @Test
+  @DisplayName("an object that was stored before its class was sealed is read as that class")
+  void sealedLater() throws IOException {
+    var adopted = (Adopted) read(OWN, Adopted.class, "{'animal':{'name':'Rex'}}");
+
+    assertThat(adopted.animal()).isExactlyInstanceOf(Animal.class);
+    assertThat(adopted.animal().name).isEqualTo("Rex");
+    assertThatThrownBy(() -> read(OWN, Adopted.class, "{'animal':{'@type':'Cat','name':'Tom'}}"))
+        .hasMessageContaining("Cat");
+  }
+
   record GetAccounts() implements Command<Map<String, Account>> {}
 
   @Test

@@ -159,7 +159,8 @@ class SnapshotContentTest {
       "a snapshot keeps the known differences between states, and its restored copy does not")
   void differences() throws IOException {
     var quarantine =
-        new StateQuarantine(StateQuarantine.Cause.OUTVOTED, LogIndex.of(3), LogIndex.of(5), true);
+        new StateQuarantine(
+            StateQuarantine.Cause.OUTVOTED, LogIndex.of(3), LogIndex.of(5), LogIndex.of(4));
     var outvoted = new KnownDifferences.Outvoted(PeerId.of("p1"), LogIndex.of(3), LogIndex.of(5));
     var known = new KnownDifferences(List.of(outvoted), Optional.of(quarantine));
     var runtime = RuntimeState.INITIAL.withFormatVersion(10).withDifferences(known);

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
@@ -20,11 +19,7 @@ import java.util.Optional;
  * @param differentAt the index at which the states were compared
  */
 record Divergence(
-    List<StateHolder> outvoted,
-    PeerId leader,
-    boolean hasMajority,
-    LogIndex equalAt,
-    LogIndex differentAt) {
+    List<StateHolder> outvoted, boolean hasMajority, LogIndex equalAt, LogIndex differentAt) {
   static Divergence of(LogEntry entry) {
     return RaftCbor.read(entry.payload(), Divergence.class);
   }
@@ -34,16 +29,16 @@ record Divergence(
   }
 
   /** Returns what {@code peer} knows after it has applied this entry. */
-  KnownDifferences addTo(KnownDifferences known, StateHolder peer) {
+  KnownDifferences addTo(KnownDifferences known, StateHolder peer, LogIndex answeredThrough) {
     var peers =
         outvoted.stream().map(it -> new KnownDifferences.Outvoted(it.peer(), equalAt, differentAt));
-    return known.plus(peers.toList(), quarantineOf(peer));
+    return known.plus(peers.toList(), quarantineOf(peer, answeredThrough));
   }
 
-  Optional<StateQuarantine> quarantineOf(StateHolder peer) {
+  Optional<StateQuarantine> quarantineOf(StateHolder peer, LogIndex answeredThrough) {
     var cause = hasMajority ? StateQuarantine.Cause.OUTVOTED : StateQuarantine.Cause.NO_MAJORITY;
     return outvoted.contains(peer)
-        ? Optional.of(new StateQuarantine(cause, equalAt, differentAt, peer.peer().equals(leader)))
+        ? Optional.of(new StateQuarantine(cause, equalAt, differentAt, answeredThrough))
         : Optional.empty();
   }
 }

@@ -130,7 +130,7 @@ public final class LeaderDigests implements PeerFeature {
     replicator.sendNewEntriesToAll();
     comparison.decided(divergence, index);
     divergence
-        .quarantineOf(StateHolder.of(state))
+        .quarantineOf(StateHolder.of(state), trust.answeredThrough())
         .ifPresent(it -> trust.announce(state.log().at(index), it));
   }
 
@@ -148,6 +148,10 @@ public final class LeaderDigests implements PeerFeature {
     if (entry.kind() == LogEntry.Kind.DIVERGENCE) {
       // The followers need the commit index before an outvoted leader steps down.
       heartbeats.sendImmediately();
+    } else if ((entry.kind() == LogEntry.Kind.COMMAND
+            || entry.kind() == LogEntry.Kind.SESSION_COMMAND)
+        && index.isAfter(replicator.firstOwnIndex())) {
+      trust.onAnswered(index);
     }
   }
 

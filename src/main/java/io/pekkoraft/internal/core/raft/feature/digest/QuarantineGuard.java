@@ -59,7 +59,7 @@ public final class QuarantineGuard implements PeerFeature {
 
   private Optional<StateQuarantine> quarantineBy(LogIndex index, LogEntry entry) {
     return entry.kind() == LogEntry.Kind.DIVERGENCE
-        ? Divergence.of(entry).quarantineOf(StateHolder.of(state))
+        ? Divergence.of(entry).quarantineOf(StateHolder.of(state), trust.answeredThrough())
         : RepairSource.of(entry).quarantineOf(StateHolder.of(state), index);
   }
 
@@ -69,7 +69,9 @@ public final class QuarantineGuard implements PeerFeature {
       applier.setDifferences(new KnownDifferences(List.of(), quarantineBy(index, entry)));
     } else if (entry.kind() == LogEntry.Kind.DIVERGENCE) {
       applier.setDifferences(
-          Divergence.of(entry).addTo(applier.runtime().differences(), StateHolder.of(state)));
+          Divergence.of(entry)
+              .addTo(
+                  applier.runtime().differences(), StateHolder.of(state), trust.answeredThrough()));
     } else {
       return;
     }

@@ -23,6 +23,7 @@ record RepairSource(StateHolder source) {
     return source.equals(peer)
         ? Optional.empty()
         : Optional.of(
-            new StateQuarantine(StateQuarantine.Cause.SUPERSEDED, LogIndex.ZERO, index, false));
+            new StateQuarantine(
+                StateQuarantine.Cause.SUPERSEDED, LogIndex.ZERO, index, LogIndex.ZERO));
   }
 }

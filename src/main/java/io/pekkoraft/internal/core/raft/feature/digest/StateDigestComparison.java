@@ -154,7 +154,7 @@ final class StateDigestComparison {
             .reduce(differentAt, LogIndex::min);
     var holders =
         outvoted.stream().map(it -> new StateHolder(it.from(), it.incarnation())).toList();
-    return new Divergence(holders, leader, hasMajority, equalAt, differentAt);
+    return new Divergence(holders, hasMajority, equalAt, differentAt);
   }
 
   private LogIndex lastEqualOfLeader() {

@@ -9,9 +9,18 @@ import io.pekkoraft.LogIndex;
  *
  * @param equalAt the last index at which the state is known to have been right, or 0
  * @param foundAt the index at which the state was found to differ, or was superseded
- * @param wasLeader true if the peer led when the states were compared
+ * @param answeredThrough the index of the last command that the peer has answered as the leader
+ *     since it started, or 0
  */
-public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt, boolean wasLeader) {
+public record StateQuarantine(
+    Cause cause, LogIndex equalAt, LogIndex foundAt, LogIndex answeredThrough) {
+  private static final String REFUSAL = "neither leads nor answers, because ";
+
+  /** Returns whether an error message contains a {@link #description}. */
+  public static boolean isDescribedIn(String message) {
+    return message.contains(REFUSAL);
+  }
+
   /** Snapshots store the ordinal, so add new causes at the end. */
   public enum Cause {
     /** A majority of the voters agrees on another state. */
@@ -28,12 +37,16 @@ public record StateQuarantine(Cause cause, LogIndex equalAt, LogIndex foundAt, b
   public String description(String group) {
     String repair = "`pekko-raft ctl repair-state " + group + " PEER`";
     String choose =
-        (wasLeader ? " It was the leader, so clients have received results from its state." : "")
+        (answeredThrough.isAfter(equalAt)
+                ? " As the leader, it gave clients results from its state up to index "
+                    + answeredThrough
+                    + "."
+                : "")
             + " Usually the state machine is not deterministic, or a handler was changed without"
             + " raising StateMachine.version(). Choose the peer with the right state, and run "
             + repair
             + " (docs/raft/troubleshooting.md#states-differ)";
-    return "neither leads nor answers, because "
+    return REFUSAL
         + switch (cause) {
           case OUTVOTED ->
               "its state has differed from that of the majority " + since() + "." + choose;
