@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +18,7 @@ import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -119,6 +121,25 @@ class StateCheckTest {
       transferLeadership(group.admin(), peer);
       assertThat(await(group.read(new Total()))).isEqualTo(15);
     }
+  }
+
+  @Test
+  @DisplayName("a client of a group without an agreeing majority is told how to repair it")
+  void adviceForClients() throws Exception {
+    var peers = PeerId.setOf("d1", "d2");
+    var created = new AtomicInteger();
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "split", peers, () -> new Sum(created.getAndIncrement() == 2));
+    var brief =
+        RaftSettings.create(kit.system(), ConfigFactory.parseString("client.timeout = 1 s"));
+    var client = RaftGroup.of(kit.system(), "split", peers, brief);
+
+    await(group.propose(new Add(5, true)));
+
+    awaitValue(
+        () -> await(client.read(new Total()).handle((_, failure) -> String.valueOf(failure))),
+        failure -> failure.contains("ctl repair-state split"));
   }
 
   record Waiting(Queue<Long> queue) implements CborSerializable {}
