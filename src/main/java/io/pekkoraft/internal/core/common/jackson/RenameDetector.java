@@ -109,7 +109,7 @@ final class RenameDetector extends DelegatingDeserializer {
   @Override
   public JsonDeserializer<Object> unwrappingDeserializer(NameTransformer prefix) {
     var unwrapping = _delegatee.unwrappingDeserializer(prefix);
-    if (unwrapping == _delegatee || !(unwrapping instanceof BeanDeserializerBase bean)) {
+    if (unwrapping.equals(_delegatee) || !(unwrapping instanceof BeanDeserializerBase bean)) {
       return this;
     }
     var copy = newDelegatingInstance(bean.withIgnoreAllUnknown(false));

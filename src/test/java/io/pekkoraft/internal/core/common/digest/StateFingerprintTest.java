@@ -256,6 +256,7 @@ class StateFingerprintTest {
 
   @Test
   @DisplayName("the order of a list or a FIFO queue counts, whatever type its field declares")
+  @SuppressWarnings("JdkObsolete") // Jackson reads a Queue as a LinkedList.
   void orderOfUndeclaredSequences() throws IOException {
     var names = List.of("a", "b", "c");
     for (var line :
