@@ -105,8 +105,8 @@ class PromotionTest extends StandbyFixture {
   }
 
   @Test
-  @DisplayName("two standbys do not both win on a server that ignores conditional writes")
-  void twoStandbysWithoutConditionalWrites() {
+  @DisplayName("whenever the promotions of two standbys overlap, exactly one of them wins")
+  void overlappingStandbys() {
     stopCluster();
     var last = stops().finalSegment().orElseThrow();
     var before = new TreeMap<>(store.objects);
@@ -126,8 +126,81 @@ class PromotionTest extends StandbyFixture {
       store.hook = () -> {};
 
       hasWon |= stops().promote(last, "own");
-      assertThat(hasWon && hasOtherWon.get()).as("both, at access %d", access).isFalse();
+      assertThat(hasWon).as("at access %d", access).isNotEqualTo(hasOtherWon.get());
     }
+  }
+
+  @Test
+  @DisplayName("a standby is refused if its archive ignores conditional writes")
+  void archiveWithoutConditionalWrites() {
+    store.ignoresConditions = true;
+
+    assertCannotJoin(new Node("n1", "", 1), "does not honor conditional writes");
+  }
+
+  @Test
+  @DisplayName("nodes do not coordinate through a location that ignores conditional writes")
+  void coordinationWithoutConditionalWrites() {
+    var ignoring = new MemoryStore();
+    ignoring.ignoresConditions = true;
+    coordinationStore = Optional.of(ignoring);
+
+    assertCannotJoin(new Node("n1", "", 1), "--coordination");
+  }
+
+  @Test
+  @DisplayName("a standby that could not check its archive is promoted only with a loss")
+  void promotionWithoutConditionalWrites() {
+    start(1);
+    stopCluster();
+    store.ignoresConditions = true;
+
+    assertThatThrownBy(() -> tryToPromote(/* isForced= */ false))
+        .hasMessageContaining("does not honor conditional writes");
+    assertThat(stops().promotion()).isEmpty();
+
+    assertThat(promote(/* isForced= */ true).losses()).isNotEmpty();
+  }
+
+  @Test
+  @DisplayName(
+      "a forced promotion that does not see a `ctl open` yet does not claim to be lossless")
+  void forcedMissesOpen() {
+    start(1);
+    var stop = stopCluster();
+    store.on("standby", stops()::finalSegment);
+    stops().resume(stop);
+
+    assertThat(store.on("standby", () -> promote(/* isForced= */ true)).losses()).isNotEmpty();
+  }
+
+  @Test
+  @DisplayName("a promotion finds an erasure whose note it does not see yet")
+  void promotionMissesErasure() {
+    start(1);
+    var notes = OperatorNotes.ofErasures(archive);
+    store.on("standby", notes::newest);
+    OperatorNotes.addErasure(archive);
+    writeSegment();
+    OperatorNotes.addErasure(archive);
+    var last = notes.newest().orElseThrow().segment();
+    stopCluster();
+
+    assertThat(store.on("standby", () -> promote(/* isForced= */ false)).erasure()).contains(last);
+  }
+
+  @Test
+  @DisplayName("a forced promotion reports a corrupt object, but no advice for a failed restore")
+  void lossesOfCorruptArchive() {
+    start(1);
+    writeSegment();
+    work();
+    stopCluster();
+    store.objects.put(store.named("manifest").getLast(), new byte[] {'?'});
+
+    assertThat(promote(/* isForced= */ true).losses())
+        .anyMatch(it -> it.contains("damaged"))
+        .noneMatch(it -> it.contains("Nothing was changed") || it.contains("--time"));
   }
 
   @Test
@@ -261,6 +334,7 @@ class PromotionTest extends StandbyFixture {
 
     assertThat(stops().promotion()).isPresent();
     assertThat(decision.isFormerShutOut()).isTrue();
+    assertThat(decision.losses()).noneMatch(it -> it.contains("Nothing was changed"));
     node.assertHas(content);
   }
 
