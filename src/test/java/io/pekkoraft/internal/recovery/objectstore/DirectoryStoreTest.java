@@ -69,6 +69,11 @@ class DirectoryStoreTest {
             outage.acquireUninterruptibly();
             return -1;
           }
+
+          @Override
+          public int read(byte[] target, int offset, int size) {
+            return read();
+          }
         };
     var download = CallTimeout.forFiles(Duration.ofMillis(5)).limit(stalled);
     try {
