@@ -37,6 +37,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -128,6 +130,16 @@ class ChangedValueTest {
             () -> new ClientMessageFormat(SerializationExtension.get(kit.system())).write(request))
         .hasMessageContaining(CHANGE);
     assertThat(await(group.propose(new Order(new Line())))).isEqualTo(1);
+  }
+
+  record Jobs(Queue<Long> queue) implements Command<Long>, CborSerializable {}
+
+  @Test
+  @DisplayName("a priority queue that would be read back as a FIFO queue is refused")
+  void priorityQueue() {
+    assertThatThrownBy(
+            () -> commandCodec().encodeProposal(new Jobs(new PriorityQueue<>(Set.of(1L)))))
+        .hasMessageContaining("Jobs.queue changes from PriorityQueue to");
   }
 
   record Sell() implements Command<Order>, CborSerializable {}

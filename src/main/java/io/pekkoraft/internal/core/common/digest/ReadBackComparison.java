@@ -21,6 +21,7 @@ import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.pekko.serialization.Serializer;
@@ -292,11 +293,15 @@ public final class ReadBackComparison {
                 original, copy, comparesOrder || IterationOrder.isLinkedOrSorted(written)));
   }
 
-  /** Reports a set that is read back as a list, as in a field of type {@code Collection}. */
+  /**
+   * Reports a set or a priority queue that is read back as a list, as in a field of type {@code
+   * Collection} or {@code Queue}.
+   */
   private Optional<String> lostSet(Object written, Object read) {
-    return isOfMarker && written instanceof Set && !(read instanceof Set)
-        ? otherType(written, read)
-        : Optional.empty();
+    var isLost =
+        written instanceof Set && !(read instanceof Set)
+            || written instanceof PriorityQueue && !(read instanceof PriorityQueue);
+    return isOfMarker && isLost ? otherType(written, read) : Optional.empty();
   }
 
   /** Compares the fields that a subclass adds to a JDK collection, which Jackson does not write. */
