@@ -83,7 +83,9 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
     }
     if (!plan.eventGroups().isEmpty()) {
       warnings.add(
-          "Afterwards, the command pauses all projections, which may have processed lost events.");
+          "Each remaining node must have been restarted since the quorum was lost. Afterwards, the"
+              + " command pauses all projections, which may have processed lost events. If it fails or"
+              + " is interrupted before that, run `ctl rebuild` for every projection yourself.");
     }
     if (!plan.discardedOn().isEmpty() && !discardsReplicas) {
       show(plan, () -> print(plan));
