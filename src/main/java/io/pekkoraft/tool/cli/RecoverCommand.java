@@ -84,8 +84,8 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
     if (!plan.eventGroups().isEmpty()) {
       warnings.add(
           "Each remaining node must have been restarted since the quorum was lost. Afterwards, the"
-              + " command pauses all projections, which may have processed lost events. If it fails or"
-              + " is interrupted before that, run `ctl rebuild` for every projection yourself.");
+              + " command pauses all projections, which may have processed lost events. If it fails"
+              + " or is interrupted before that, run `ctl rebuild` for every projection yourself.");
     }
     if (!plan.discardedOn().isEmpty() && !discardsReplicas) {
       show(plan, () -> print(plan));
