@@ -136,7 +136,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     }
   }
 
-  private static boolean isOfOtherNamespace(Instance instance, Register request) {
+  static boolean isOfOtherNamespace(Instance instance, Register request) {
     var known = instance.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
     return !known.isEmpty()
         && request.sources().stream().noneMatch(it -> known.contains(Namespace.of(it.name())));

@@ -52,6 +52,7 @@ record RegistrationRules(StoredBuild build) {
     }
     var state = build.state(Optional.empty());
     requireExactView(request, state);
+    requireNamespaceOfServedBuild(request);
     var instance = new InstanceRules(build.keys(), state).register(request);
     var rejections = new RejectionRules(build).begin(request.key(), request.sources());
     var newest = newestWith(request.release());
@@ -69,6 +70,20 @@ record RegistrationRules(StoredBuild build) {
       }
       return registration;
     };
+  }
+
+  /** Readers check a view's namespace only once, so a rebuild must not change it. */
+  private void requireNamespaceOfServedBuild(Register request) {
+    if (build.header().isOfRebuild() && !request.sources().isEmpty()) {
+      var served = StoredBuild.stateOf(build.name(), build.store()).instances();
+      if (served.stream().anyMatch(it -> InstanceRules.isOfOtherNamespace(it, request))) {
+        throw new SequenceConflict(
+            "View "
+                + build.name()
+                + " is filled from another namespace than that of this instance. Give the views of"
+                + " each namespace their own names.");
+      }
+    }
   }
 
   private static ViewState withIndexes(ViewState view, List<String> ids, long offset) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
@@ -57,6 +58,18 @@ class RebuildRulesTest {
     assertThat(obstacle()).hasValue(AN_INSTANCE);
 
     start(1, tag("b"));
+    assertThat(obstacle()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("another tenant can't take a view over by being the first to start in its rebuild")
+  void otherTenant() {
+    start(0, tag("@one:a"));
+    beginRebuild();
+
+    assertThatThrownBy(() -> start(1, tag("@two:a"))).hasMessageContaining("another namespace");
+
+    start(1, tag("@one:a"));
     assertThat(obstacle()).isEmpty();
   }
 

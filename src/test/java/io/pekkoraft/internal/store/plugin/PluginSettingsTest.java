@@ -74,6 +74,8 @@ class PluginSettingsTest {
         snapshot-is-optional = on
       }
       b.former-snapshots = ${pekko-raft.persistence.snapshot-store} { namespace = "" }
+      a.snapshots = ${pekko-raft.persistence.snapshot-store} { namespace = "" }
+      pekko.persistence.snapshot-store.plugin = a.snapshots
       b.state = ${pekko-raft.persistence.state} { namespace = b }
       b.query = ${pekko-raft.persistence.query} { write-plugin = b.journal }
       pekko.persistence.max-concurrent-recoveries = 2
@@ -269,6 +271,8 @@ class PluginSettingsTest {
     for (var recovery : List.of(Recovery.create(), Recovery.none())) {
       assertThat(recover("b.journal", "", recovery).getFirst())
           .contains("Mixed|1", "namespace b", "default namespace", "snapshotPluginId");
+      assertThat(recover("b.journal", "pekko-raft.persistence.snapshot-store", recovery).getFirst())
+          .contains("snapshotPluginId");
       assertThat(recover("", "b.snapshots", recovery).getFirst()).contains("journalPluginId");
     }
     assertThat(recover("b.journal", "b.snapshots", Recovery.create())).startsWith("0:recovered");

@@ -59,13 +59,19 @@ class ReplicatedSnapshotStore extends SnapshotStore {
 
   /**
    * True if the section explicitly names the default namespace. Such a plugin may be combined with
-   * any journal, so that an entity can keep the snapshots that it has already saved there.
+   * any journal, so that an entity can keep the snapshots that it has already saved there. The
+   * default plugin is never shared, because an entity gets it without asking.
    */
   private final boolean isShared;
 
   ReplicatedSnapshotStore(Config section, String path) {
     this.store = PluginStore.of(context().system(), section, path);
-    this.isShared = section.hasPath("namespace") && section.getString("namespace").isEmpty();
+    var defaultPlugin =
+        context().system().settings().config().getString("pekko.persistence.snapshot-store.plugin");
+    this.isShared =
+        section.hasPath("namespace")
+            && section.getString("namespace").isEmpty()
+            && !path.equals(defaultPlugin);
     this.order = new CallOrder(store.executor());
   }
 
