@@ -22,6 +22,7 @@ import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -204,6 +205,21 @@ class ArchiveInDirectoryTest {
 
     source.write(unreadable);
     assertThatThrownBy(start::run).hasMessageContaining("belongs to another cluster");
+  }
+
+  @Test
+  @DisplayName("an erasure fails on a closed node, which may not see a promotion yet")
+  void erasureWhileClosed() throws Exception {
+    var node = systems.start("data", archiving() + ONE_GROUP);
+    awaitArchived(node);
+    var own = Node.get(node).archive().orElseThrow();
+    await(own.orderlyStop().close());
+
+    assertThatThrownBy(() -> await(own.noteErasure(Optional.empty())))
+        .hasMessageContaining("may have a promoted standby");
+
+    await(own.orderlyStop().open(/* isForced= */ false));
+    await(own.noteErasure(Optional.empty()));
   }
 
   @Test
