@@ -21,8 +21,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a cluster and its promoted standby never both accept writes once a final segment has
@@ -316,10 +314,19 @@ class DurableWriteGateTest {
     assertThat(stops.promotion()).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  @DisplayName("a promotion fails after `ctl open`, although it sees neither that nor a later stop")
-  void promotionMissesOpen(boolean isClosedTwice) {
+  @Test
+  @DisplayName("a promotion fails after `ctl open`, although it does not see that yet")
+  void promotionMissesOpen() {
+    assertStalePromotionFails(/* isClosedTwice= */ false);
+  }
+
+  @Test
+  @DisplayName("a promotion fails after a later stop and `ctl open`, although it sees neither yet")
+  void promotionMissesLaterStop() {
+    assertStalePromotionFails(/* isClosedTwice= */ true);
+  }
+
+  private void assertStalePromotionFails(boolean isClosedTwice) {
     var end = close();
     assertThat(store.on("standby", stops::finalSegment)).contains(end);
     stops.resume((isClosedTwice ? close() : end).stop());
