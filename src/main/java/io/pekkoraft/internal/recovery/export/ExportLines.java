@@ -201,7 +201,8 @@ final class ExportLines {
                 head.erasedAt(),
                 !head.exists(),
                 head.firstOffset(),
-                origin()));
+                Optional.of(
+                    new LineOrigin(qualified, List.of(), deletedWithoutSnapshot(head, group)))));
       }
       if (selection.after().filter(after -> group.endsBy(qualified, head, after)).isEmpty()) {
         group.events(qualified, head, ExportLines.this::isSelectedEvent, this::event);
@@ -262,8 +263,15 @@ final class ExportLines {
       }
     }
 
-    private Optional<LineOrigin> origin() {
-      return Optional.of(new LineOrigin(qualified, List.of()));
+    /** Returns the last value of an entity's {@link LineOrigin}. */
+    private Optional<Long> deletedWithoutSnapshot(EntityHead head, GroupContent group) {
+      if (head.deletedTo() <= head.erasedAt()) {
+        return Optional.empty();
+      }
+      var numbers = new ArrayList<Long>();
+      group.snapshots(qualified, head, snapshot -> numbers.add(snapshot.sequenceNr()));
+      return Optional.of(
+          numbers.stream().anyMatch(it -> it >= head.deletedTo()) ? 0 : head.deletedTo());
     }
   }
 

@@ -20,7 +20,8 @@ import java.util.zip.CRC32C;
  *     separates the ids of one tenant from those of other tenants
  * @param checksum for an event or a durable state, the CRC-32C of the bytes of the payload and the
  *     metadata; version 0.3.0 wrote none. For a snapshot, the sum of {@link #eventDigest} over all
- *     events of its entity; version 0.4.0 wrote none
+ *     events of its entity; version 0.4.0 wrote none. For an entity with deleted events, 0 if a
+ *     snapshot includes them, and otherwise {@code deletedTo}; version 0.4.0 wrote none either
  */
 public record LineOrigin(String persistenceId, List<String> tags, Optional<Long> checksum) {
   public LineOrigin(String persistenceId, List<String> tags) {

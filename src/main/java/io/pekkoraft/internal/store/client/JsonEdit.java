@@ -67,13 +67,17 @@ public final class JsonEdit {
    * Returns the first number in {@code json} that has the form of a longer number that was rounded
    * to a double, such as 1152921504606847000 or 0.12345678901234568. Only the stored payload can
    * show whether it was.
+   *
+   * @param checksFractions false to consider only the numbers from 2^53 on
    */
-  public static Optional<JsonNode> firstPossiblyRounded(JsonNode json) {
+  public static Optional<JsonNode> firstPossiblyRounded(JsonNode json, boolean checksFractions) {
     return numbersIn(json)
         .filter(number -> {
           var digits = number.decimalValue().stripTrailingZeros();
           return Math.abs(number.doubleValue()) >= 0x1p53
-              || digits.scale() > 0 && digits.precision() >= DIGITS_OF_DOUBLE - 1;
+              || checksFractions
+                  && digits.scale() > 0
+                  && digits.precision() >= DIGITS_OF_DOUBLE - 1;
         })
         .filter(number -> isSameValue(DoubleNode.valueOf(number.doubleValue()), number))
         .findFirst();

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.recovery.export.LineOrigin;
 import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.SnapshotRecord;
@@ -52,7 +53,8 @@ final class EntityLines {
    *     offset, because the store then derives the offset from that event
    * @param reached the sequence number of the last event that has been read, or {@code deletedTo}
    *     before the first event
-   * @param isExported true if the entity's line has an origin
+   * @param mayHaveLackedSnapshot true if the entity's line has an origin, and that origin does not
+   *     show that a snapshot included the deleted events
    */
   private record History(
       String exportedId,
@@ -61,7 +63,7 @@ final class EntityLines {
       long highest,
       long listedAt,
       long reached,
-      boolean isExported,
+      boolean mayHaveLackedSnapshot,
       SnapshotLines.Events events) {
     static History decode(byte[] value) {
       var in = new RecordInput(value);
@@ -78,7 +80,7 @@ final class EntityLines {
 
     byte[] encode() {
       var out = head.write(new RecordOutput().text(exportedId).number(line));
-      out.number(highest).number(listedAt).number(reached).flag(isExported);
+      out.number(highest).number(listedAt).number(reached).flag(mayHaveLackedSnapshot);
       return out.number(events.digests()).number(events.firstEdited()).toArray();
     }
 
@@ -90,7 +92,7 @@ final class EntityLines {
           highest,
           event.offset() == listedAt ? 0 : listedAt,
           event.sequenceNr(),
-          isExported,
+          mayHaveLackedSnapshot,
           events.plus(event.sequenceNr(), event.origin(), hasNewBytes));
     }
   }
@@ -131,7 +133,9 @@ final class EntityLines {
             line.highestSequenceNr(),
             line.offset(),
             line.deletedTo(),
-            line.origin().isPresent(),
+            line.origin()
+                .filter(it -> it.checksum().orElse(line.deletedTo()) == line.deletedTo())
+                .isPresent(),
             SnapshotLines.Events.NONE);
     histories.put(DiskTables.key(id), history.encode());
     var now = new LineOrigin(id, List.of());
@@ -177,9 +181,9 @@ final class EntityLines {
             line.sequenceNr(),
             millis(line.timestamp()),
             line.writer(),
-            LinePayloads.of(line.payload()),
+            payloadOf(line.payload()),
             line.adapterManifest(),
-            line.metadata().map(LinePayloads::of),
+            line.metadata().map(this::payloadOf),
             Set.copyOf(line.tags()));
     offsets.add(new SourceRow(id, new EntityItem.Event(event), line.offset()), history.exportedId);
     var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream()).toList();
@@ -207,8 +211,8 @@ final class EntityLines {
         new SnapshotRecord(
             line.sequenceNr(),
             millis(line.timestamp()),
-            LinePayloads.of(line.payload()),
-            line.metadata().map(LinePayloads::of));
+            payloadOf(line.payload()),
+            line.metadata().map(this::payloadOf));
     snapshots.add(id, history.head, new EntityItem.Snapshot(snapshot), line.origin());
   }
 
@@ -222,7 +226,7 @@ final class EntityLines {
         "A state needs a revision from 1, at most one tag, and a payload unless it is deleted.");
     var tag = String.join("", line.tags());
     var time = millis(line.timestamp());
-    var payload = line.payload().map(LinePayloads::of);
+    var payload = line.payload().map(this::payloadOf);
     EntityItem state =
         line.deleted()
             ? new EntityItem.DeletedState(line.revision(), time, tag)
@@ -250,6 +254,10 @@ final class EntityLines {
     return origin.isPresent()
         ? !origin.get().matches(now) || offset == 0 || values.anyMatch(LinePayloads::isEdited)
         : offset != 0 && header.offset() != 0;
+  }
+
+  private Payload payloadOf(ExportLine.Value value) {
+    return LinePayloads.of(value, /* isExported= */ header.offset() != 0);
   }
 
   private static String qualified(String namespace, String id) {
@@ -309,7 +317,8 @@ final class EntityLines {
             + ", but `highestSequenceNr` is "
             + history.highest
             + ".");
-    snapshots.finish(id, history.head, history.events, history.isExported, isFileComplete);
+    snapshots.finish(
+        id, history.head, history.events, history.mayHaveLackedSnapshot, isFileComplete);
     // Emit the entity's head record (its sequence numbers) only if the store cannot derive it from
     // the events: if something was deleted, if the entity has no events, or if the query for
     // persistence ids lists it at an offset other than that of an event. For most entities, this

@@ -31,11 +31,23 @@ final class LinePayloads {
   private LinePayloads() {}
 
   static Payload of(ExportLine.Value value) {
+    return of(value, /* isExported= */ true);
+  }
+
+  /**
+   * Returns the payload to store.
+   *
+   * @param isExported false if the file was converted from another journal. Such a file has no
+   *     {@code original} bytes, so its fractions are taken as they are: every computed double looks
+   *     rounded
+   */
+  static Payload of(ExportLine.Value value, boolean isExported) {
     var json = value.json().filter(it -> !it.isNull());
     CopyFailures.require(
         json.isPresent() || !isEdited(value), "A payload needs `base64` or `json`.");
     try {
-      var bytes = isEdited(value) ? encode(value, json.get()) : value.base64().orElseThrow();
+      var bytes =
+          isEdited(value) ? encode(value, json.get(), isExported) : value.base64().orElseThrow();
       CopyFailures.require(
           isEdited(value) || json.isEmpty() || isShownBy(value, bytes, json.get()),
           "The `json` of a payload differs from its `base64`. To store the JSON, rename `base64` to"
@@ -54,20 +66,23 @@ final class LinePayloads {
     return value.base64().isEmpty();
   }
 
-  private static byte[] encode(ExportLine.Value value, JsonNode json) throws IOException {
+  private static byte[] encode(ExportLine.Value value, JsonNode json, boolean isExported)
+      throws IOException {
     if (json.isTextual() && ReadablePayload.isText(value.serializerId(), value.manifest())) {
       return RecordOutput.utf8(json.textValue());
     }
     return switch (value.serializerId()) {
-      case ReadablePayload.JACKSON_JSON -> edit(ExportFile.JSON, value, json);
-      case ReadablePayload.JACKSON_CBOR, CborValueSerializer.IDENTIFIER -> edit(CBOR, value, json);
+      case ReadablePayload.JACKSON_JSON -> edit(ExportFile.JSON, value, json, isExported);
+      case ReadablePayload.JACKSON_CBOR, CborValueSerializer.IDENTIFIER ->
+          edit(CBOR, value, json, isExported);
       default ->
           throw new IllegalStateException(
               "This payload of serializer " + value.serializerId() + " needs `base64`.");
     };
   }
 
-  private static byte[] edit(ObjectMapper format, ExportLine.Value value, JsonNode json)
+  private static byte[] edit(
+      ObjectMapper format, ExportLine.Value value, JsonNode json, boolean isExported)
       throws IOException {
     JsonNode stored = MissingNode.getInstance();
     if (value.original().isPresent()) {
@@ -78,7 +93,8 @@ final class LinePayloads {
       CopyFailures.require(
           !stored.isMissingNode(),
           "The `original` of a payload can't be read with its serializer.");
-    } else if (JsonEdit.firstPossiblyRounded(json).orElse(null) instanceof JsonNode number) {
+    } else if (JsonEdit.firstPossiblyRounded(json, /* checksFractions= */ isExported).orElse(null)
+        instanceof JsonNode number) {
       throw new IllegalStateException(
           "The number "
               + number.asText()

@@ -38,7 +38,7 @@ final class SnapshotLines {
   private static final String MISSING =
       "No snapshot in the file includes the deleted events of these ids, so the entities recover"
           + " without the effect of those events. If an entity had such a snapshot, add it to the"
-          + " file. If you wrote or edited its events, the import otherwise requires"
+          + " file. Otherwise, a file that you have written or edited requires"
           + " --accept-missing-snapshots.";
 
   private final OffsetAssignment offsets;
@@ -98,12 +98,17 @@ final class SnapshotLines {
   /**
    * Imports or reports the exported snapshots of one entity.
    *
-   * @param isExported true if the line of type {@code entity} has an origin
+   * @param mayHaveLackedSnapshot true if the entity was exported, and its origin does not show that
+   *     a snapshot included its deleted events
    * @param isFileComplete true if the checksum of the whole file shows no removed or renumbered
    *     lines
    */
   void finish(
-      String id, EntityItem.Head head, Events events, boolean isExported, boolean isFileComplete) {
+      String id,
+      EntityItem.Head head,
+      Events events,
+      boolean mayHaveLackedSnapshot,
+      boolean isFileComplete) {
     var outdated = new ArrayList<String>();
     exported
         .entries(DiskTables.key(id, 0), DiskTables.key(id, count))
@@ -129,7 +134,7 @@ final class SnapshotLines {
       outdated.forEach(name -> findings.ambiguity(accepted.edits(), LEFT_OUT, name));
     } else if (outdated.isEmpty()) {
       // An unedited entity had no such snapshot in the exported store either.
-      var isUnedited = isExported && events.firstEdited == 0;
+      var isUnedited = mayHaveLackedSnapshot && isFileComplete && events.firstEdited == 0;
       findings.ambiguity(isUnedited || accepted.missingSnapshots(), MISSING, id);
     } else {
       outdated.forEach(name -> findings.obstacle(NEEDED, name));

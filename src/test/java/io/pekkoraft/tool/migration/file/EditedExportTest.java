@@ -203,6 +203,25 @@ class EditedExportTest {
   }
 
   @Test
+  @DisplayName("removing the snapshots of an entity with deleted events needs a confirmation")
+  void removedSnapshots() {
+    lines.removeIf(it -> it.get("type").asText().equals("snapshot"));
+
+    assertThatThrownBy(() -> read(true))
+        .hasMessageEndingWith("--accept-missing-snapshots.\n  trimmed");
+  }
+
+  @Test
+  @DisplayName("declaring events as deleted needs a confirmation if no snapshot includes them")
+  void raisedDeletedTo() {
+    lines.removeIf(it -> it.path("id").asText().equals("whole") && it.has("sequenceNr"));
+    line("entity", "whole", 0).put("deletedTo", 4);
+
+    assertThatThrownBy(() -> read(true))
+        .hasMessageEndingWith("--accept-missing-snapshots.\n  whole");
+  }
+
+  @Test
   @DisplayName("in an export of 0.4.0, an edit drops snapshots, and a removed line is rejected")
   void snapshotsWithoutChecksums() throws IOException {
     for (var number : List.of(2, 3)) {

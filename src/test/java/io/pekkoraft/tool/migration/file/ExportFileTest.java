@@ -164,6 +164,22 @@ class ExportFileTest {
   }
 
   @Test
+  @DisplayName("a file from another journal may have computed doubles, but no rounded integers")
+  void numbersOfAnotherJournal() throws IOException {
+    var text =
+        """
+        {'type':'header','format':1,'timestamp':1}
+        {'type':'event','id':'a','sequenceNr':1,'payload':{'serializerId':31,'json':[0.30000000000000004]}}
+        {'type':'end','count':1}
+        """;
+
+    assertThat(read(text, false)).hasSize(1);
+    assertThatThrownBy(
+            () -> read(text.replace("0.30000000000000004", "1152921504606847000"), false))
+        .hasMessageContaining("may have been rounded");
+  }
+
+  @Test
   @DisplayName("a number that jq has rounded is no edit, and keeps its digits")
   void roundedNumber() throws IOException {
     assertThat(read(FILE.replace("6789]", "6800]"), false)).isEqualTo(read(FILE, false));

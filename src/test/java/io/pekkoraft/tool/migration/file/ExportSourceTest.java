@@ -520,7 +520,9 @@ class ExportSourceTest {
             + " removed.jsonl");
     assertThat(Shell.run(migrate("removed.jsonl", "removed", 1)).exits(1).err())
         .contains("were removed from this export", "are not imported", "  texts");
-    Shell.run(migrate("removed.jsonl", "removed", 1, "--accept-edits")).exits(0);
+    Shell.run(
+            migrate("removed.jsonl", "removed", 1, "--accept-edits", "--accept-missing-snapshots"))
+        .exits(0);
 
     try (var app = new App("removed", 1)) {
       app.export("remaining.jsonl");
