@@ -120,8 +120,8 @@ final class SnapshotLines {
           var name = "Snapshot " + snapshot.number() + " of " + id;
           if (snapshot.number() <= head.deletedTo()) {
             keep(id, head, snapshot);
-          } else if (events.firstEdited != 0 && events.firstEdited <= snapshot.number()
-              || hasDigests && digests != events.digests) {
+          } else if ((events.firstEdited != 0 && events.firstEdited <= snapshot.number())
+              || (hasDigests && digests != events.digests)) {
             outdated.add(name);
           } else {
             if (!hasDigests && !isFileComplete) {
