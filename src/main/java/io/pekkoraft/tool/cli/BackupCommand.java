@@ -136,6 +136,11 @@ final class BackupCommand {
               new BackupWriter(directory, (long) rate * MIB, listener, progress::isCancelled)
                   .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
 
+      if (BackupDirectory.open(directory).format() < BackupNode.FORMAT_WITH_REMOTE_GROUPS) {
+        ctl.warn(
+            "Until the upgrade is finalized, a backup includes only the plain groups of the node"
+                + " that answers.");
+      }
       try {
         ctl.endpoints().post("/raft/backup/complete", backup, BackupInfo.class).value();
       } catch (CommandException e) {

@@ -94,6 +94,13 @@ final class EraseCommand extends EntityCommands.InNamespace {
     var report = erase();
     var remaining = report.remaining().stream().map(NodeProgress::node).toList();
     ctl.show(report, () -> print(report, remaining));
+    if (remaining.isEmpty() && id.isPresent() && !report.hasOutcome()) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "The entity is erased from the event store, but the node that answered runs an older"
+              + " release, which does not check the views. Repeat this command with the --endpoint"
+              + " of an upgraded node.");
+    }
     var unconfirmed =
         report.unconfirmed(
             confirmed,

@@ -96,11 +96,14 @@ public interface ErasureApi {
    *     record the erasure in the archive has failed or timed out
    * @param unchecked the places outside the entity that may have its data. The list is empty while
    *     a node is erasing
+   * @param hasOutcome false if the node has not looked for such places, as in version 0.4.0
    */
   record ErasureReport(
-      List<NodeProgress> nodes, @JsonSetter(nulls = Nulls.AS_EMPTY) List<Unchecked> unchecked) {
+      List<NodeProgress> nodes,
+      @JsonSetter(nulls = Nulls.AS_EMPTY) List<Unchecked> unchecked,
+      boolean hasOutcome) {
     public ErasureReport(List<NodeProgress> nodes) {
-      this(nodes, List.of());
+      this(nodes, List.of(), false);
     }
 
     /**

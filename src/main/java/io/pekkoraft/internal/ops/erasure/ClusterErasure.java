@@ -17,6 +17,7 @@ import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.State;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.archive.ErasureRecord;
+import io.pekkoraft.internal.recovery.archive.ErasureRecords;
 import io.pekkoraft.internal.store.client.EventClient;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -228,8 +229,9 @@ public final class ClusterErasure {
         .thenCompose(outcome ->
             noteInArchive(
                 call.id(),
-                new ErasureReport(report.nodes(), outcome.unchecked()),
-                Optional.of(outcome.record())))
+                new ErasureReport(report.nodes(), outcome.unchecked(), /* hasOutcome= */ true),
+                Optional.of(outcome.record())
+                    .filter(it -> placement.formatVersion() >= ErasureRecords.FIRST_FORMAT)))
         .exceptionally(failure -> {
           var detail =
               "The result of the erasure can't be read: " + ExceptionCauses.reasonOf(failure);

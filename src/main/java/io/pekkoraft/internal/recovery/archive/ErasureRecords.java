@@ -17,6 +17,9 @@ import java.util.stream.LongStream;
  * io.pekkoraft.admin.backup.BackupException} on failure.
  */
 public record ErasureRecords(Archive archive) {
+  /** The first format version with records. Older releases would restore without reading them. */
+  public static final int FIRST_FORMAT = 10;
+
   private static final String FOLDER = "erased/";
   private static final String COPY = ".copy";
 

@@ -32,6 +32,9 @@ public final class BackupNode implements Extension {
   /** The media type with which a backup {@link #stream} is sent over HTTP. */
   public static final String MEDIA_TYPE = "application/vnd.pekko-raft.backup";
 
+  /** The first format version in which a backup includes the plain groups of other nodes. */
+  public static final int FORMAT_WITH_REMOTE_GROUPS = 10;
+
   private static final ExtensionKey<BackupNode> ID = new ExtensionKey<>(BackupNode::new);
 
   private static final Duration EXCHANGE_TIMEOUT = Duration.ofSeconds(2);
@@ -108,8 +111,17 @@ public final class BackupNode implements Extension {
     return remoteGroups;
   }
 
-  /** Asks all known nodes for their plain groups. The result does not fail. */
-  CompletableFuture<RemotePlainGroups.Survey> surveyPlainGroups() {
+  /**
+   * Asks all known nodes for their plain groups, or no node while the upgrade is not finalized. The
+   * result does not fail.
+   *
+   * @param plainFormat the format version that counts if this node runs only plain groups
+   */
+  CompletableFuture<RemotePlainGroups.Survey> surveyPlainGroups(int plainFormat) {
+    if (scope.map(it -> it.placement().formatVersion()).orElse(plainFormat)
+        < FORMAT_WITH_REMOTE_GROUPS) {
+      return CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE);
+    }
     var members =
         scope.stream()
             .flatMap(placed -> placed.placement().roster().values().stream())
@@ -133,7 +145,8 @@ public final class BackupNode implements Extension {
    */
   public boolean hasPlainGroups() {
     if (isDue(nextSurveyNanos)) {
-      surveyPlainGroups().thenAccept(it -> othersHavePlainGroups = !it.hosts().isEmpty());
+      surveyPlainGroups(/* plainFormat= */ 0)
+          .thenAccept(it -> othersHavePlainGroups = !it.hosts().isEmpty());
     }
     return othersHavePlainGroups || !BackupSource.plainGroups(system).isEmpty();
   }

@@ -114,7 +114,7 @@ public final class BackupSource implements BackupContent {
     var source = new BackupSource(system, node, isCancelled);
     return CompletableFuture.runAsync(
             () -> source.takeSnapshots(scope.isPresent()), RaftDispatchers.clients(system))
-        .thenCompose(done -> node.surveyPlainGroups())
+        .thenCompose(done -> node.surveyPlainGroups(source.plainFormat))
         .thenCompose(source::fetchPlainGroups)
         .thenCompose(done ->
             scope
@@ -185,12 +185,14 @@ public final class BackupSource implements BackupContent {
     }
     for (var name : node.lastPlainGroups()) {
       var isFound = own.contains(name) || survey.hosts().containsKey(name);
-      if (!isFound && !survey.silent().isEmpty() && isWanted(system, name)) {
+      if (!isFound && isWanted(system, name)) {
+        var silent = survey.silent().stream().map(Address::hostPort).toList();
         throw RemotePlainGroups.missing(
             name,
-            "The last backup had the group, and it may run on a node that does not answer: "
-                + String.join(", ", survey.silent().stream().map(Address::hostPort).toList())
-                + ".");
+            "The last backup had the group, but no node reports it now."
+                + (silent.isEmpty()
+                    ? ""
+                    : " These nodes do not answer: " + String.join(", ", silent) + "."));
       }
     }
     var previous = CompletableFuture.<Void>completedFuture(null);

@@ -93,8 +93,7 @@ public final class RestorePlan {
     var isGiven = !target.peers().isEmpty();
     var peers = isGiven ? target.peers() : group.voters().stream().map(PeerId::of).toList();
     require(
-        (isGiven ? peers.size() == nodes : peers.size() <= nodes)
-            || nodes == 1 && (isGiven || group.local()),
+        peers.size() == nodes || nodes == 1 && (isGiven || group.local()),
         "Group "
             + group.name()
             + " would have the peers "

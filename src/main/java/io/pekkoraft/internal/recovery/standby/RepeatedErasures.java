@@ -32,9 +32,6 @@ import java.util.function.Function;
 record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter) {
   static final RepeatedErasures NONE = new RepeatedErasures(List.of(), Optional.empty());
 
-  /** The nodes of a standby with older data may run a release that repeats no erasures. */
-  private static final int FIRST_FORMAT = 10;
-
   /** Returns the list on which the nodes have agreed. This method blocks. */
   static RepeatedErasures agree(
       RestoreSource source,
@@ -43,7 +40,8 @@ record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter
       Standby.Options options) {
     var cut = decision.state().cut();
     var isRestore = options.end().isPresent();
-    var isNeeded = isRestore || (!decision.losses().isEmpty() && cut.format() >= FIRST_FORMAT);
+    var isNeeded =
+        isRestore || (!decision.losses().isEmpty() && cut.format() >= ErasureRecords.FIRST_FORMAT);
     if (!(source instanceof ArchiveTail) || !isNeeded) {
       return NONE;
     }

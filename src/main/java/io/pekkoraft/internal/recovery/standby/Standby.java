@@ -813,8 +813,8 @@ public final class Standby implements BackgroundJob {
   /** Returns what the operator must know about erased data after a restore. */
   public static String noteOnErasures(boolean isOfArchive) {
     return isOfArchive
-        ? "The entities whose erasure the archive has recorded stay erased. Releases before 0.5.0"
-            + " recorded no entities."
+        ? "The entities whose erasure the archive has recorded stay erased. It has recorded"
+            + " none from before the finalized upgrade to 0.5.0."
         : StandbyCoordination.REPEAT_ERASURES;
   }
 

@@ -1,10 +1,13 @@
 package io.pekkoraft.internal.ops.erasure;
 
 import static io.pekkoraft.internal.store.TestEvents.append;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Unchecked;
 import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
@@ -184,6 +187,14 @@ class ProjectionWaitTest {
     assertThat(wait.awaitedView()).contains("v");
     wait.onLaterRequest(new ProjectionWait(Optional.of(ID), /* isForced= */ true));
     assertThat(wait.awaitedView()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the report of a node with version 0.4.0 does not pass for one without views")
+  void formerRelease() {
+    var report = AdminJson.read("{\"nodes\":[]}".getBytes(UTF_8), ErasureReport.class);
+
+    assertThat(report.hasOutcome()).isFalse();
   }
 
   private ErasureOutcome outcome(String id, String snapshotPlugin) {

@@ -79,6 +79,8 @@ public final class ErasureSimulation extends StandbyFixture {
       runInDirectory(seed);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    } catch (AssertionError e) {
+      throw new AssertionError("Seed " + seed + " failed: " + e.getMessage(), e);
     }
   }
 
@@ -100,10 +102,12 @@ public final class ErasureSimulation extends StandbyFixture {
     for (var step = 0; step < STEPS; step++) {
       act(IDS.get(random.nextInt(IDS.size())));
     }
+    erase(IDS.getFirst(), /* laterWrites= */ 2);
+    var duringErasure = history.get(history.size() - 2);
     cluster.catchUp();
     assertThat(cluster.drill()).isEmpty();
     for (var number = 0; number < RESTORES; number++) {
-      var moment = history.get(random.nextInt(history.size()));
+      var moment = number == 0 ? duringErasure : history.get(random.nextInt(history.size()));
       restore("r" + number, moment);
       IDS.forEach(id -> readFromArchive(id, moment));
     }
@@ -116,7 +120,7 @@ public final class ErasureSimulation extends StandbyFixture {
   private void act(String id) {
     var entity = cluster.run(new Inspect(id));
     switch (random.nextInt(12)) {
-      case 0, 1 -> erase(id, /* isArchived= */ true);
+      case 0, 1 -> erase(id, random.nextInt(3));
       case 2 -> cluster.run(new DeleteEvents(id, entity.highest()));
       case 3 -> delete(id, /* keepsState= */ true);
       case 4 -> {
@@ -175,11 +179,11 @@ public final class ErasureSimulation extends StandbyFixture {
     while (!cluster.run(new Sweep(id, Optional.of(DeletionHolds.EXPIRED))).isComplete()) {}
   }
 
-  private void erase(String id, boolean isArchived) {
+  private void erase(String id, int laterWrites) {
     delete(id, /* keepsState= */ false);
     erased.addAll(written.get(id));
     // The application may use the id again while the erasure waits.
-    for (var count = isArchived ? random.nextInt(3) : 0; count > 0; count--) {
+    for (var count = laterWrites; count > 0; count--) {
       noteMoment();
       writeSecret(id);
       noteMoment();
@@ -286,7 +290,7 @@ public final class ErasureSimulation extends StandbyFixture {
     noteMoment();
     cluster.catchUp();
     var node = start(1);
-    erase(id, /* isArchived= */ false);
+    erase(id, /* laterWrites= */ 0);
     promote(/* isForced= */ true);
     requireContent(node, history.getLast());
   }

@@ -14,6 +14,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -83,11 +84,21 @@ class RemotePlainGroupTest {
     assertThatThrownBy(() -> backUp("n2", "partial"))
         .hasMessageContainingAll("plain group sum", nodes.address("n3").hostPort());
 
+    var three = List.of(directory.resolve("x"), directory.resolve("y"), directory.resolve("z"));
+    assertThatThrownBy(() -> Backups.restore(directory.resolve("backup"), RestoreTarget.of(three)))
+        .hasMessageContaining("Name one peer for each directory");
+
     var restored = directory.resolve("restored");
     Backups.restore(directory.resolve("backup"), RestoreTarget.of(List.of(restored)));
     nodes.close();
     nodes = new ClusterNodes(directory.resolve("second"), "pekko-raft.placement.replicas = 1");
     nodes.start("n1", restored);
     assertThat(await(spawn("n1", "sum").propose(new SumMachine.Add(1)))).isEqualTo(11);
+
+    backUp("n1", "with-sum");
+    nodes.stop("n1");
+    nodes.start("n1", restored);
+    await(RaftStore.get(nodes.system("n1")).ready());
+    assertThatThrownBy(() -> backUp("n1", "before-spawn")).hasMessageContaining("plain group sum");
   }
 }
