@@ -37,7 +37,11 @@ final class DisasterMutants {
             "a promotion trusts the final segment of a cluster that was opened again",
             REPORT,
             Scenario.REOPENED_CLUSTER,
-            in("archive/ArchivedStops", ".filter(it -> !hasResumed(newest))", "")),
+            in("archive/ArchivedStops", ".filter(it -> !hasResumed(newest))", ""),
+            in(
+                "archive/ArchivedStops",
+                "&& decide(outcomeOf(end.stop()), recorded).equals(recorded)",
+                "")),
         mutant(
             "a forced promotion reports a time that is too late",
             REPORT,
