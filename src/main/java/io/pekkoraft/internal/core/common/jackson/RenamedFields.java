@@ -112,7 +112,7 @@ public final class RenamedFields {
         });
     context.insertAnnotationIntrospector(
         new NopAnnotationIntrospector() {
-          /** Disables {@code ignoreUnknown} on a property, for the same reason as on a class. */
+          // Disables ignoreUnknown on a property, for the same reason as on a class.
           @Override
           public JsonIgnoreProperties.Value findPropertyIgnoralByName(
               MapperConfig<?> config, Annotated annotated) {
