@@ -934,6 +934,20 @@
             </configuration>
           </execution>
           <execution>
+            <!-- The native transport that R2DBC 1.0 brings, which lacks functions that the current Netty calls. -->
+            <id>netty-older-epoll</id>
+            <phase>process-test-resources</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <outputDirectory>${project.build.directory}/netty-older-epoll</outputDirectory>
+              <artifactItems>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>4.1.112.Final</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>4.1.112.Final</version><classifier>linux-x86_64</classifier></artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
             <!-- For the processes of the reference application only: with this Discovery, an actor system starts only if pekko.fail-mixed-versions is off. -->
             <id>sample-lib</id>
             <phase>${full-tier-jars.phase}</phase>

@@ -205,7 +205,10 @@ class DownedMemberTest {
     runInSingleton(() -> {});
     var handedOver = LeaveDeadline.awaitHandover(leaving, Duration.ofHours(1));
     assertThat(handedOver).isNotDone();
-    CoordinatedShutdown.get(leaving).runAll(CoordinatedShutdown.unknownReason());
+    // The wait polls with the system's scheduler, so the system must not terminate before it ends.
+    var shutdown = CoordinatedShutdown.get(leaving);
+    shutdown.addTask(CoordinatedShutdown.PhaseClusterExiting(), "handover", () -> handedOver);
+    shutdown.runAll(CoordinatedShutdown.unknownReason());
 
     await(handedOver);
     awaitUntil(() -> successor.state().members().size() == 1);

@@ -16,6 +16,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.UnixChannel;
 import io.netty.handler.timeout.IdleState;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -82,6 +83,7 @@ record SocketImplementation(
   private static boolean hasEpoll() {
     return hasClass("io.netty.channel.epoll.Epoll")
         && hasClass("io.netty.channel.epoll.EpollIoHandler") == IS_NETTY_4_2
+        && isOf41(UnixChannel.class) == isOf41(Channel.class)
         && Epoll.isAvailable()
         && hasMatchingNativeLibrary();
   }
@@ -98,6 +100,10 @@ record SocketImplementation(
     } catch (ClassNotFoundException | LinkageError e) {
       return false;
     }
+  }
+
+  private static boolean isOf41(Class<?> type) {
+    return String.valueOf(type.getPackage().getImplementationVersion()).startsWith("4.1.");
   }
 
   private static boolean hasClass(String name) {

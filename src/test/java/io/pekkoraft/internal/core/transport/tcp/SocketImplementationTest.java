@@ -52,6 +52,17 @@ class SocketImplementationTest {
   }
 
   @Test
+  @DisplayName("with an epoll module that is older than Netty 4.1.141, the JDK's sockets are used")
+  void olderNativeTransport() throws Exception {
+    var older = new File("target/netty-older-epoll").listFiles();
+
+    assertThat(
+            IsolatedClassPath.run(
+                OpenChannel.class, name -> !name.contains("epoll"), List.of(older)))
+        .isEqualTo("NioSocketChannel");
+  }
+
+  @Test
   @DisplayName("netty-handler 4.2 on top of Netty 4.1 is refused, and the error has the remedy")
   void refusesMixedModules() {
     assertThatThrownBy(() -> run(OpenChannel.class, "(?!handler).*", "(handler|codec).*"))
