@@ -32,7 +32,8 @@ class ValueJsonTest {
           RecoveryPlan.class,
           """
           {"id": "i", "lostNodes": ["a"], "groups": [{"name": "g", "node": "b",
-           "last": {"term": 1, "index": 2}, "lastWrite": null, "damaged": true}]}\
+           "last": {"term": 1, "index": 2}, "lastWrite": null, "damaged": true}],
+           "discardedOn": ["c"]}\
           """,
           ArchiveStatus.class,
           """
