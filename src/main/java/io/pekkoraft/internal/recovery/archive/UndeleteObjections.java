@@ -71,7 +71,7 @@ record UndeleteObjections(
                     + names
                     + (wasRemoved
                         ? ". Run `pekko-raft ctl rebuild` for each, and repeat this command when"
-                              + " the rebuilds have finished."
+                            + " the rebuilds have finished."
                         : ". Run `pekko-raft ctl rebuild` for each after a forced undeletion.")));
     namesOf(projections, repeats.and(it -> it.view().isEmpty()))
         .ifPresent(names ->
