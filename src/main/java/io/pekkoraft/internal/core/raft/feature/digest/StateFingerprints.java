@@ -77,6 +77,7 @@ public final class StateFingerprints implements PeerFeature {
     }
     long timers = applier.runtime().timers().digest();
     // A copy of the state may hold a list where the state itself holds a set.
+    @SuppressWarnings("ReferenceEquality")
     var isCopy = frozen != applier.machineState();
     waiting.add(ofState ->
         callback.accept(ofState.map(it -> (isCopy ? it.withoutOrders() : it).plus(timers))));
