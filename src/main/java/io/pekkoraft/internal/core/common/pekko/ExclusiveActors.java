@@ -39,6 +39,7 @@ public final class ExclusiveActors {
   public static boolean includes(ActorRef actor) {
     return running(Stream.of(actor))
         .flatMap(it -> running(Stream.of(it.getParent())))
+        .filter(parent -> !parent.equals(actor)) // The root guardian is its own parent.
         .anyMatch(parent ->
             classOf(parent).equals(SHARD)
                 || classOf(parent).equals(SINGLETON_MANAGER)
