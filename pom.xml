@@ -741,6 +741,9 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
+      <resource><directory>cluster/src/main/resources</directory></resource>
+      <resource><directory>cli/src/main/resources</directory></resource>
+      <resource><directory>.</directory><includes><include>application.conf</include></includes></resource>
       <resource>
         <directory>${project.basedir}</directory>
         <targetPath>META-INF</targetPath>
@@ -789,11 +792,25 @@
         </configuration>
         <executions>
           <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <root>${project.basedir}/cluster/src/main/java</root>
+                <root>${project.basedir}/journal/src/main/java</root>
+                <root>${project.basedir}/cli/src/main/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+          <execution>
             <id>default-testCompile</id>
             <configuration>
               <!-- The process tests run the reference application. Some measurements use the fixtures of the tests. -->
               <compileSourceRoots>
                 <root>${project.basedir}/src/test/java</root>
+                <root>${project.basedir}/cluster/src/test/java</root>
+                <root>${project.basedir}/journal/src/test/java</root>
+                <root>${project.basedir}/cli/src/test/java</root>
                 <root>${project.basedir}/samples/src/main/java</root>
                 <root>${project.basedir}/bench/measurements</root>
               </compileSourceRoots>
