@@ -1,13 +1,9 @@
 package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
-import io.pekkoraft.internal.recovery.export.ExportOffset;
-import io.pekkoraft.internal.store.SequenceConflict;
 import java.io.InputStream;
-import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
@@ -21,31 +17,23 @@ import org.apache.pekko.japi.function.Creator;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 
 /**
- * The HTTP routes that {@code pekko-raft ctl backup} and {@code ctl export} call. A backup contains
- * all of the application's data, so every route requires the admin token (a shared secret under
- * {@code pekko-raft.http}). The routes do not change that data, so even a server that is configured
- * to reject all changes serves them.
- *
- * <p>For an export, the tool downloads a backup of the event store (the replicated journal) and
- * reads it locally. An incremental export contains only the writes after a given offset. An offset
- * is a position in the order of all writes to the event store.
+ * The HTTP routes that {@code pekko-raft ctl backup} calls. A backup contains all of the
+ * application's data, so every route requires the admin token (a shared secret under {@code
+ * pekko-raft.http}). The routes do not change that data, so even a server that is configured to
+ * reject all changes serves them.
  *
  * <pre>
  *   POST /raft/backup            streams a new backup, as fast as the client reads it
  *   POST /raft/backup/complete   reports that the client has stored the whole backup
- *   POST /raft/export/offset     returns the offset at which the next incremental export
- *                                continues; the body is an {@link ExportOffset.Request}
- *   POST /raft/export/files      streams a backup that contains only the event store
  * </pre>
  */
 final class BackupRoute extends AdminDirectives {
   private static final int CHUNK_BYTES = 128 << 10;
 
-  private final ActorSystem<?> system;
   private final BackupNode node;
 
   BackupRoute(ActorSystem<?> system) {
-    this.system = system;
+
     this.node = BackupNode.get(system);
   }
 
@@ -58,30 +46,7 @@ final class BackupRoute extends AdminDirectives {
                 path("complete", () -> adminRead(() -> extractRequest(this::announce)))));
   }
 
-  /**
-   * Returns the routes under {@code /raft/export}. They are separate from {@link #route} because
-   * they require that this node runs the event store (the replicated journal).
-   */
-  Route exportRoute() {
-    return pathPrefix(
-        PathMatchers.segment("raft").slash("export"),
-        () ->
-            concat(
-                path(
-                    "offset",
-                    () -> adminRead(answer(ExportOffset.Request.class, this::exportOffset))),
-                path("files", () -> auditedRead(() -> complete(stream(node::streamEventStore))))));
-  }
-
-  private CompletionStage<?> exportOffset(ExportOffset.Request request) {
-    require(request.after().orElse(0L) >= 0, "An offset must not be negative.");
-    return failingWith(
-        StatusCodes.CONFLICT,
-        SequenceConflict.class,
-        ExportOffset.find(Node.get(system).client(), request));
-  }
-
-  private static HttpResponse stream(Creator<InputStream> backup) {
+  static HttpResponse stream(Creator<InputStream> backup) {
     return HttpResponse.create()
         .withEntity(
             HttpEntities.createChunked(

@@ -145,7 +145,7 @@ public final class NodeRoutes extends AllDirectives {
       return noEventStore();
     }
     return concat(
-        new BackupRoute(system).exportRoute(),
+        new ExportRoute(system).route(),
         new EntitiesRoute(system).route(),
         new RepairRoute(system).route(),
         new ProjectionsRoute(system).route());

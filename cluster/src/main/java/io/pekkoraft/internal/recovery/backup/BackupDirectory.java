@@ -12,8 +12,6 @@ import io.pekkoraft.internal.core.common.values.BackupProgressValue;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
-import io.pekkoraft.internal.store.replica.BatchPosition;
-import io.pekkoraft.internal.store.replica.Mutations;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -114,7 +112,7 @@ public final class BackupDirectory {
     for (var group = 0; group < manifest.eventGroups(); group++) {
       for (var file : manifest.checkpoints().get(group).files()) {
         checksums.put(
-            BackupManifest.fileOf(group, file), HexFormat.of().toHexDigits(file.checksum()));
+            BackupManifest.fileOf(group, file.name()), HexFormat.of().toHexDigits(file.checksum()));
       }
     }
     if (checksums.size() > FEW_FILES) {
@@ -154,7 +152,7 @@ public final class BackupDirectory {
 
   private void requireSizes(int group) {
     for (var stored : manifest.checkpoints().get(group).files()) {
-      var file = BackupManifest.fileOf(group, stored);
+      var file = BackupManifest.fileOf(group, stored.name());
       if (sizeOf(file) != stored.size()) {
         throw mismatch(file);
       }
@@ -311,7 +309,7 @@ public final class BackupDirectory {
   }
 
   /** Returns the last batch of writes that the backup contains for each event group. */
-  public List<BatchPosition> positions() {
+  public List<SavedPosition> positions() {
     return manifest.checkpoints().stream().map(BackupManifest.EventGroup::position).toList();
   }
 
@@ -382,14 +380,14 @@ public final class BackupDirectory {
    * Reads the batches of writes that follow an event group's checkpoint, and passes them to {@code
    * batches} in order.
    */
-  void readBatches(int group, Consumer<Mutations> batches) {
+  void readBatches(int group, Consumer<Bytes> batches) {
     var file = BackupManifest.batchesOf(group);
     // Verify the checksum first, because a corrupt length field could exhaust the heap.
     readChunks(file, chunk -> {});
     try (var open = new OpenFile(file)) {
       for (var rest = sizeOf(file); rest > 0; ) {
         var batch = open.read(in -> in.readNBytes(new DataInputStream(in).readInt()));
-        batches.accept(Mutations.parse(Bytes.wrap(batch)));
+        batches.accept(Bytes.wrap(batch));
         rest -= Integer.BYTES + batch.length;
       }
       open.requireMatch();

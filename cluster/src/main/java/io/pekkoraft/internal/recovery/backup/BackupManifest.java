@@ -7,19 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.NameRule;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.core.common.values.RecordJson;
-import io.pekkoraft.internal.store.replica.BatchPosition;
-import io.pekkoraft.internal.store.replica.Checkpoint;
-import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
@@ -29,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -93,18 +88,34 @@ record BackupManifest(
    *     only hides the data, and the replica erases the bytes from its files later
    */
   record EventGroup(
-      BatchPosition position,
-      List<StoredFile> files,
+      SavedPosition position,
+      List<CheckpointFile> files,
       Optional<Instant> lastScrub,
       Optional<Instant> erasureMark) {
 
-    static EventGroup of(Checkpoint checkpoint, BatchPosition position) {
-      var source = checkpoint.replica();
-      return new EventGroup(position, checkpoint.files(), source.lastScrub(), source.erasureMark());
-    }
-
     long bytes() {
-      return files.stream().mapToLong(StoredFile::size).sum();
+      return files.stream().mapToLong(CheckpointFile::size).sum();
+    }
+  }
+
+  /**
+   * A file of an event group's checkpoint.
+   *
+   * @param checksum the CRC-32C of the whole file
+   */
+  record CheckpointFile(String name, long size, int checksum) {
+    private static final Pattern NAME = Pattern.compile("CURRENT|MANIFEST-\\d+|\\d+\\.sst");
+
+    CheckpointFile {
+      // A name from a stored manifest must not refer to a path outside the group's folder.
+      if (!NAME.matcher(name).matches() || size < 0) {
+        throw new IllegalArgumentException(
+            "The name or size of a database file is invalid: ["
+                + name
+                + "] of "
+                + size
+                + " bytes.");
+      }
     }
   }
 
@@ -156,8 +167,8 @@ record BackupManifest(
     return checkpoints.size();
   }
 
-  static String fileOf(int group, StoredFile file) {
-    return Placement.groupName(group) + "/" + file.name();
+  static String fileOf(int group, String file) {
+    return Placement.groupName(group) + "/" + file;
   }
 
   /**
@@ -177,20 +188,13 @@ record BackupManifest(
     return Placement.groupName(group) + "/batches";
   }
 
-  /** Encodes batches as a chunk of the file that {@link #batchesOf} names. */
-  static Bytes encodeBatches(List<Mutations> batches) {
-    var size = batches.stream().mapToInt(batch -> Integer.BYTES + batch.size()).sum();
-    var buffer = ByteBuffer.allocate(size);
-    batches.forEach(batch -> batch.bytes().copyTo(buffer.putInt(batch.size())));
-    return Bytes.wrap(buffer.array());
-  }
-
   /**
    * Returns the names of an event group's files, in the order in which a {@link BackupStream} sends
    * them.
    */
   List<String> filesOf(int group) {
-    var checkpoint = checkpoints.get(group).files().stream().map(file -> fileOf(group, file));
+    var checkpoint =
+        checkpoints.get(group).files().stream().map(file -> fileOf(group, file.name()));
     return Stream.concat(Stream.of(batchesOf(group)), checkpoint).toList();
   }
 

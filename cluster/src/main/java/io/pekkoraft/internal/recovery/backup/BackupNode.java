@@ -84,8 +84,8 @@ public final class BackupNode implements Extension {
     service();
   }
 
-  public Optional<EventGroups> eventGroups() {
-    return scope.flatMap(BackupScope::eventGroups);
+  Optional<BackupScope> scope() {
+    return scope;
   }
 
   /**
@@ -170,20 +170,18 @@ public final class BackupNode implements Extension {
   }
 
   /**
-   * Returns a new backup like {@link #stream}, but only of the event groups, without the plain
-   * groups (whose peers the application spawns itself) and the machine groups.
+   * Returns a new backup like {@link #stream}, but only with the data of the {@link
+   * BackupContributor}, without the plain groups and the machine groups.
    */
-  public InputStream streamEventStore() {
+  public InputStream streamContribution() {
     return new BackupStream(
         system,
         isCancelled ->
-            BackupSource.ofEventStore(
+            BackupSource.ofContribution(
                 system,
                 this,
-                eventGroups()
-                    .orElseThrow(() ->
-                        new IllegalStateException(
-                            "This node has not started its event store yet.")),
+                scope.orElseThrow(
+                    () -> new IllegalStateException("This node has not started its groups yet.")),
                 isCancelled));
   }
 

@@ -9,10 +9,10 @@ import java.util.Optional;
  * {@code ClusterRaft}, and the event groups, which store the event store's entities. A backup
  * covers these groups regardless of which node takes the backup.
  *
- * @param eventGroups empty if the cluster does not use the replicated journal
+ * @param contributor provides the event groups; empty if the node has no plug-in that stores data
  */
 public record BackupScope(
-    Placement placement, MachineSnapshots machines, Optional<EventGroups> eventGroups) {
+    Placement placement, MachineSnapshots machines, Optional<BackupContributor> contributor) {
 
   /**
    * Throws an {@code IllegalStateException} if this node has not yet learned where the groups are
@@ -23,10 +23,5 @@ public record BackupScope(
     if (!placement.placed().toCompletableFuture().isDone()) {
       throw new IllegalStateException("The groups of the cluster have not started on this node.");
     }
-  }
-
-  public static BackupScope of(EventGroups eventGroups) {
-    return new BackupScope(
-        eventGroups.placement(), eventGroups.machines(), Optional.of(eventGroups));
   }
 }

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
@@ -19,11 +20,8 @@ import io.pekkoraft.internal.core.group.LocalSnapshots;
 import io.pekkoraft.internal.core.group.StateDifferences;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
-import io.pekkoraft.internal.store.replica.BatchPosition;
-import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,7 +46,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *   <li>a snapshot of each plain group (a group whose peers the application spawns itself);
  *   <li>a snapshot of each machine group (a group that runs a state machine of the application on
  *       nodes that the library chooses, see {@code ClusterRaft});
- *   <li>the {@link EventGroupFiles}, which contain a database checkpoint (a point-in-time copy of
+ *   <li>the files of the {@link BackupContributor}: a database checkpoint (a point-in-time copy of
  *       the files) of each event group. Event groups are the Raft groups that store the event
  *       store's entities.
  * </ul>
@@ -81,10 +79,10 @@ public final class BackupSource implements BackupContent {
   private MachineCopies machines = MachineCopies.NONE;
 
   /**
-   * The files of the event groups; empty until the checkpoints have been taken, and if the node has
-   * no event store.
+   * The files of the {@link BackupContributor}; empty until they have been captured, and if there
+   * is no contributor.
    */
-  private Optional<EventGroupFiles> eventFiles = Optional.empty();
+  private Optional<BackupContributor.Part> contributed = Optional.empty();
 
   private final PendingFiles files = new PendingFiles();
 
@@ -133,12 +131,10 @@ public final class BackupSource implements BackupContent {
    * command {@code pekko-raft ctl export}, which converts only the event store's data to JSON
    * Lines.
    */
-  static CompletableFuture<BackupSource> ofEventStore(
-      ActorSystem<?> system, BackupNode node, EventGroups data, BooleanSupplier isCancelled) {
+  static CompletableFuture<BackupSource> ofContribution(
+      ActorSystem<?> system, BackupNode node, BackupScope data, BooleanSupplier isCancelled) {
     var source = new BackupSource(system, node, isCancelled);
-    return source
-        .takeEventStore(data)
-        .thenApply(done -> source.describe(Optional.of(BackupScope.of(data))));
+    return source.takeContribution(data).thenApply(done -> source.describe(Optional.of(data)));
   }
 
   /**
@@ -165,7 +161,7 @@ public final class BackupSource implements BackupContent {
   private void takeSnapshots(boolean hasPlacement) {
     var local = new LocalSnapshots(system);
     var names = local.groups();
-    if (!hasPlacement && (names.contains(PlacementTable.GROUP) || hasEventStore())) {
+    if (!hasPlacement && (names.contains(PlacementTable.GROUP) || hasPlacedData())) {
       throw new IllegalStateException(
           "This node has an event store or machine groups, but has not started them yet.");
     } else if (!hasPlacement && names.isEmpty()) {
@@ -209,15 +205,18 @@ public final class BackupSource implements BackupContent {
 
   private CompletableFuture<RemotePlainGroups.Fetched> fetch(String group, List<Address> hosts) {
     var remote = node.remoteGroups().orElseThrow();
-    return ConsistentCut.patiently(
+    return BackupRetries.patiently(
             () -> remote.fetch(group, hosts, isCancelled), SystemClock.of(system), isCancelled)
         .exceptionally(failure -> {
           throw RemotePlainGroups.missing(group, ExceptionCauses.reasonOf(failure));
         });
   }
 
-  private boolean hasEventStore() {
-    return Files.isDirectory(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
+  /** Only a node with placed groups records a mode in its data directory. */
+  private boolean hasPlacedData() {
+    return FormatMarker.check(Path.of(DataDirectory.of(system)))
+        .map(FormatMarker::mode)
+        .isPresent();
   }
 
   private void takeSnapshot(LocalSnapshots local, String group) {
@@ -247,7 +246,7 @@ public final class BackupSource implements BackupContent {
 
   private CompletableFuture<Void> takePlacedGroups(BackupScope data, boolean isForArchive) {
     var clock = SystemClock.of(system);
-    return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
+    return BackupRetries.patiently(() -> machineGroups(data), clock, isCancelled)
         .thenCompose(names ->
             // The archive continues with the leader's state, so that new writes stay protected.
             CompletionStages.all(
@@ -255,16 +254,15 @@ public final class BackupSource implements BackupContent {
                         ? List.<CompletionStage<Done>>of()
                         : names.stream().map(it -> requireEqualStates(system, it)).toList())
                 .thenCompose(equal -> copyMachines(data, names, isForArchive)))
-        .thenCompose(done ->
-            data.eventGroups()
-                .map(this::takeEventStore)
-                .orElse(CompletableFuture.completedFuture(null)));
+        .thenCompose(done -> takeContribution(data));
   }
 
-  private CompletableFuture<Void> takeEventStore(EventGroups data) {
-    var clock = SystemClock.of(system);
-    return ConsistentCut.patiently(() -> EventGroupFiles.attempt(data, clock), clock, isCancelled)
-        .thenAccept(taken -> eventFiles = Optional.of(taken));
+  private CompletableFuture<Void> takeContribution(BackupScope data) {
+    return data.contributor()
+        .map(it ->
+            it.take(SystemClock.of(system), isCancelled)
+                .thenAccept(part -> contributed = Optional.of(part)))
+        .orElse(CompletableFuture.completedFuture(null));
   }
 
   private static CompletableFuture<List<String>> machineGroups(BackupScope data) {
@@ -274,7 +272,7 @@ public final class BackupSource implements BackupContent {
 
   private CompletableFuture<Void> copyMachines(
       BackupScope data, List<String> names, boolean isForArchive) {
-    var patience = isForArchive ? ARCHIVE_PATIENCE : ConsistentCut.PATIENCE;
+    var patience = isForArchive ? ARCHIVE_PATIENCE : BackupRetries.PATIENCE;
     return data.machines()
         .copy(names, patience, isCancelled)
         .thenAcceptAsync(
@@ -299,7 +297,7 @@ public final class BackupSource implements BackupContent {
                 Math.max(plainFormat, placement.map(Placement::formatVersion).orElse(0))),
             UUID.randomUUID().toString(),
             began.toString(),
-            savedGroups(),
+            contributed.map(BackupContributor.Part::groups).orElse(List.of()),
             placement.map(Placement::replicas).orElse(0),
             placement.isPresent() && Placement.isClusterNode(system),
             plainGroups,
@@ -307,7 +305,7 @@ public final class BackupSource implements BackupContent {
             machines.missing(),
             Map.of(),
             Optional.empty()));
-    eventFiles.ifPresent(it -> it.addTo(files));
+    contributed.ifPresent(it -> it.addTo(files));
     for (var index = 0; index < snapshots.size(); index++) {
       var content = snapshots.get(index).content();
       files.addLocal(plainGroups.get(index).file(), offset -> content.read(offset, CHUNK_BYTES));
@@ -319,26 +317,17 @@ public final class BackupSource implements BackupContent {
 
   /**
    * Retries an attempt until it succeeds, and returns its result. No retry starts after {@link
-   * ConsistentCut#PATIENCE} has passed or the backup has been canceled. If no attempt succeeds,
+   * BackupRetries#PATIENCE} has passed or the backup has been canceled. If no attempt succeeds,
    * this method throws the last failure. This method blocks.
    */
   private <T> T patiently(Supplier<CompletableFuture<T>> attempt) {
     return CompletionStages.await(
-        ConsistentCut.patiently(
+        BackupRetries.patiently(
             attempt,
-            ConsistentCut.PATIENCE,
+            BackupRetries.PATIENCE,
             SNAPSHOT_BACKOFF,
             SystemClock.of(system),
             isCancelled));
-  }
-
-  @Override
-  public List<BatchPosition> positions() {
-    return savedGroups().stream().map(BackupManifest.EventGroup::position).toList();
-  }
-
-  private List<BackupManifest.EventGroup> savedGroups() {
-    return eventFiles.map(EventGroupFiles::groups).orElse(List.of());
   }
 
   @Override
@@ -358,7 +347,7 @@ public final class BackupSource implements BackupContent {
 
   @Override
   public void close() {
-    eventFiles.ifPresent(EventGroupFiles::close);
+    contributed.ifPresent(BackupContributor.Part::close);
     machines.close();
     fetched.forEach(it -> it.file().close());
     snapshots.forEach(snapshot -> snapshot.content().close());

@@ -253,7 +253,7 @@ public final class MachineSnapshots {
 
   private <T> CompletableFuture<T> patiently(
       Supplier<CompletableFuture<T>> attempt, Duration patience, BooleanSupplier isCancelled) {
-    return ConsistentCut.patiently(attempt, patience, BACKOFF, SystemClock.of(system), isCancelled);
+    return BackupRetries.patiently(attempt, patience, BACKOFF, SystemClock.of(system), isCancelled);
   }
 
   private String whyMissing(String group, Throwable failure) {

@@ -102,7 +102,7 @@ final class RemotePlainGroups {
         .thenCompose(_ -> ConfirmedLeader.of(system, group))
         .thenCompose(leader ->
             // Retry briefly, because the peer may need a moment to apply the leader's last entry.
-            ConsistentCut.patiently(
+            BackupRetries.patiently(
                 () -> new LocalSnapshots(system).take(group, leader.lastIndex()),
                 Duration.ofSeconds(1),
                 BackupSource.SNAPSHOT_BACKOFF,

@@ -10,13 +10,12 @@ import io.pekkoraft.internal.cluster.placement.node.PlacementStorage;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.core.group.NewGroup;
-import io.pekkoraft.internal.store.replica.NewStore;
-import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -27,7 +26,7 @@ import java.util.function.Function;
  * NewCluster}, that is, as one of the peers with which the group is first started.
  *
  * <p>The RocksDB databases of the event groups (the Raft groups that store the event store's
- * entities) are not written here; {@link StagedGroups} restores them.
+ * entities) are not written here; the caller restores them.
  */
 public final class RestoredPeers {
   private static final LogPosition FIRST_ENTRY = new LogPosition(Term.of(1), LogIndex.of(1));
@@ -44,13 +43,15 @@ public final class RestoredPeers {
    * @param snapshots the initial snapshot of each group that runs a state machine of the
    *     application, keyed by group name
    * @param storage opens the Raft journal and snapshot storage in a directory
+   * @param eventGroups returns the initial snapshot of an event group
    */
   public static void write(
       NewCluster cluster,
       String id,
       Path directory,
       Map<String, RestoredSnapshot> snapshots,
-      Function<Path, FounderStorage> storage)
+      Function<Path, FounderStorage> storage,
+      BiFunction<NewGroup, FounderStorage, NewGroup.Content> eventGroups)
       throws IOException {
     // A snapshot can be newer than the events that are restored with it.
     var formats = snapshots.values().stream().mapToInt(snapshot -> snapshot.backup().format());
@@ -72,7 +73,8 @@ public final class RestoredPeers {
         for (var peer : group.peersIn(id)) {
           switch (group.kind()) {
             case PLACEMENT -> node.addFounder(founded, peer, FIRST_ENTRY, tableOf(cluster, node));
-            case EVENTS -> node.addFounder(founded, peer, FIRST_ENTRY, fenceOf(founded, node));
+            case EVENTS ->
+                node.addFounder(founded, peer, FIRST_ENTRY, eventGroups.apply(founded, node));
             case MACHINE, PLAIN ->
                 snapshots
                     .get(name)
@@ -87,10 +89,5 @@ public final class RestoredPeers {
   private static NewGroup.Content tableOf(NewCluster cluster, FounderStorage node) {
     var state = new PlacementStateMachine.State(Optional.of(cluster.table()));
     return NewGroup.contentOf(node.system(), new PlacementStateMachine(), state);
-  }
-
-  private static NewGroup.Content fenceOf(NewGroup group, FounderStorage node) {
-    return NewGroup.contentOf(
-        node.system(), new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
   }
 }

@@ -22,7 +22,7 @@ class DirectoryStoreTest {
   @Test
   @DisplayName("a directory honors conditional writes, and the check leaves nothing behind")
   void conditionalWrites() {
-    var store = ObjectStore.at(directory.toString());
+    var store = new DirectoryStore(directory, CallTimeout.forFiles(ObjectStore.REQUEST_TIMEOUT));
 
     assertThat(store.honorsConditionalWrites("standby/")).isTrue();
     assertThat(directory).isEmptyDirectory();
@@ -37,7 +37,9 @@ class DirectoryStoreTest {
       Files.createFile(directory.resolve("a/" + number));
     }
 
-    assertThat(ObjectStore.at(directory.toString()).list("a/"))
+    assertThat(
+            new DirectoryStore(directory, CallTimeout.forFiles(ObjectStore.REQUEST_TIMEOUT))
+                .list("a/"))
         .hasSize(1501)
         .containsEntry("a/b/last", 3L);
   }

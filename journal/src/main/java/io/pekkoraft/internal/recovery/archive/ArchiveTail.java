@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.SavedEventGroups;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
@@ -183,7 +184,7 @@ public final class ArchiveTail implements RestoreSource {
         new ArchivePosition(before, base.offset(), base.time().toEpochMilli()),
         catalog().generationOf(before).generation(),
         catalog().format(),
-        archive.base(base).positions());
+        SavedEventGroups.positions(archive.base(base).positions()));
   }
 
   @Override

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.SavedEventGroups;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -70,7 +71,8 @@ public final class RollForward {
     this.end = end;
     try {
       this.base = planner.archive().base(baseEntry);
-      this.state = new State(baseEntry.startSegment(), 0, base.positions());
+      this.state =
+          new State(baseEntry.startSegment(), 0, SavedEventGroups.positions(base.positions()));
       if (ArchiveCatalog.clusterIdOf(state.positions()) != planner.catalog().clusterId()) {
         throw planner.archive().damaged(baseEntry.folder() + " belongs to another cluster");
       }

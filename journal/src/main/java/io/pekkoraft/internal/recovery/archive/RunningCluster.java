@@ -486,7 +486,7 @@ final class RunningCluster implements ArchivedCluster {
     return BackupSource.open(
         system,
         BackupNode.get(system),
-        Optional.of(BackupScope.of(data)),
+        Optional.of(new BackupScope(data.placement(), data.machines(), Optional.of(data))),
         /* isForArchive= */ true,
         () -> !isArchiver());
   }

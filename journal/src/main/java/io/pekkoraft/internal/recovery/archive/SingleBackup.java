@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.SavedEventGroups;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
@@ -31,7 +32,7 @@ public final class SingleBackup implements RestoreSource {
             new ArchivePosition(0, 0, info.time().toEpochMilli()),
             new ArchiveGeneration(0, info.id()),
             backup.format(),
-            backup.positions());
+            SavedEventGroups.positions(backup.positions()));
   }
 
   @Override

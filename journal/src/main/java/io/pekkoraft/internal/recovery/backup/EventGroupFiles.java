@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  *
  * <p>No method blocks. An instance supports a single reader.
  */
-final class EventGroupFiles implements AutoCloseable {
+final class EventGroupFiles implements BackupContributor.Part {
 
   private static final int PAGE_BYTES = 512 << 10;
 
@@ -81,13 +81,15 @@ final class EventGroupFiles implements AutoCloseable {
         });
   }
 
-  List<BackupManifest.EventGroup> groups() {
+  @Override
+  public List<BackupManifest.EventGroup> groups() {
     return IntStream.range(0, cut.size())
-        .mapToObj(it -> BackupManifest.EventGroup.of(checkpoints.get(it).manifest(), cut.get(it)))
+        .mapToObj(it -> SavedEventGroups.describe(checkpoints.get(it).manifest(), cut.get(it)))
         .toList();
   }
 
-  void addTo(PendingFiles files) {
+  @Override
+  public void addTo(PendingFiles files) {
     for (var group = 0; group < cut.size(); group++) {
       var checkpoint = checkpoints.get(group);
       var batches =
@@ -100,7 +102,7 @@ final class EventGroupFiles implements AutoCloseable {
         var chunks = checkpoint.reader(file.name());
         var reader =
             new CheckedFile(file, chunks::next, () -> checkpoint.reportMismatch(file.name()));
-        files.add(BackupManifest.fileOf(group, file), reading(group, reader::next));
+        files.add(BackupManifest.fileOf(group, file.name()), reading(group, reader::next));
       }
     }
   }
@@ -162,7 +164,7 @@ final class EventGroupFiles implements AutoCloseable {
             "the writes after the group's checkpoint are not available up to batch " + end.batch());
       }
       position = position.after(batches);
-      return BackupManifest.encodeBatches(batches);
+      return SavedEventGroups.encodeBatches(batches);
     }
   }
 

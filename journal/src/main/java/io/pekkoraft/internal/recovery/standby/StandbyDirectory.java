@@ -12,6 +12,7 @@ import io.pekkoraft.internal.recovery.backup.NewDirectory;
 import io.pekkoraft.internal.recovery.backup.NodeFile;
 import io.pekkoraft.internal.recovery.backup.RestoredPeers;
 import io.pekkoraft.internal.recovery.backup.RestoredSnapshot;
+import io.pekkoraft.internal.recovery.backup.SavedEventGroups;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
@@ -445,7 +446,8 @@ final class StandbyDirectory implements AutoCloseable {
     var cluster = NewCluster.draw(shape, format, now, self, self, SavedSnapshots.NONE);
     onDisk(() -> {
       DataDirectory.deleteTree(rehearsal);
-      RestoredPeers.write(cluster, id, rehearsal, Map.of(), founders);
+      RestoredPeers.write(
+          cluster, id, rehearsal, Map.of(), founders, SavedEventGroups::firstSnapshot);
       DataDirectory.deleteTree(rehearsal);
     });
   }
@@ -453,7 +455,7 @@ final class StandbyDirectory implements AutoCloseable {
   private void writePeers(NewCluster cluster, String id, Map<String, RestoredSnapshot> snapshots)
       throws IOException {
     DataDirectory.deleteTree(result);
-    RestoredPeers.write(cluster, id, result, snapshots, founders);
+    RestoredPeers.write(cluster, id, result, snapshots, founders, SavedEventGroups::firstSnapshot);
   }
 
   String token() {

@@ -47,7 +47,7 @@ class EventGroupFilesTest {
   }
 
   private static Bytes encoded(int from, int to) {
-    return BackupManifest.encodeBatches(RETAINED.subList(from, to));
+    return SavedEventGroups.encodeBatches(RETAINED.subList(from, to));
   }
 
   @Test
@@ -116,7 +116,7 @@ class EventGroupFilesTest {
     var files = List.of(new StoredFile("CURRENT", 16, 7));
     var checkpoint =
         new Checkpoint("events-0", PeerId.of("s1"), 1, Checkpoint.Purpose.BACKUP, source, files);
-    var groups = List.of(BackupManifest.EventGroup.of(checkpoint, CHECKPOINT));
+    var groups = List.of(SavedEventGroups.describe(checkpoint, CHECKPOINT));
     var format = FormatVersions.SUPPORTED.newest();
     var time = "2026-01-02T00:00:00Z";
 

@@ -43,7 +43,8 @@ public final class ModelBackup implements BackupContent {
     var contents = new LinkedHashMap<String, Bytes>();
     for (var source : sources) {
       var number = groups.size();
-      contents.put(BackupManifest.batchesOf(number), BackupManifest.encodeBatches(source.later()));
+      contents.put(
+          BackupManifest.batchesOf(number), SavedEventGroups.encodeBatches(source.later()));
       var disk = new SimulatedFiles();
       var directory = Path.of("/source");
       Optional<Instant> mark;
@@ -52,14 +53,16 @@ public final class ModelBackup implements BackupContent {
         store.flush();
         mark = store.stored().erasureMark();
       }
-      var stored = new ArrayList<StoredFile>();
+      var stored = new ArrayList<BackupManifest.CheckpointFile>();
       for (var name : disk.list(directory)) {
         var content = disk.read(directory.resolve(name), 0, Integer.MAX_VALUE);
         var file = StoredFile.of(name, content.toArray());
-        stored.add(file);
-        contents.put(BackupManifest.fileOf(number, file), content);
+        stored.add(SavedEventGroups.describe(file));
+        contents.put(BackupManifest.fileOf(number, name), content);
       }
-      groups.add(new BackupManifest.EventGroup(source.end(), stored, Optional.empty(), mark));
+      groups.add(
+          new BackupManifest.EventGroup(
+              SavedEventGroups.describe(source.end()), stored, Optional.empty(), mark));
     }
     var format = FormatVersions.SUPPORTED.newest();
     files.add(
@@ -108,11 +111,6 @@ public final class ModelBackup implements BackupContent {
 
   private static void add(PendingFiles files, String name, Bytes content) {
     files.addLocal(name, offset -> offset == 0 ? content : Bytes.EMPTY);
-  }
-
-  @Override
-  public List<BatchPosition> positions() {
-    return groups.stream().map(BackupManifest.EventGroup::position).toList();
   }
 
   @Override

@@ -13,15 +13,14 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
-import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.lock.LockException;
 import io.pekkoraft.lock.Locks;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,7 +124,7 @@ class PlainGroupBackupTest {
   @DisplayName("a node that has an event store, but has only started a plain group, refuses")
   void storeNotStarted() throws Exception {
     await(start("a").get(0).propose(new SumMachine.Add(1)));
-    Files.createDirectory(directory.resolve("a").resolve(StorageEngine.DIRECTORY));
+    FormatMarker.claim(directory.resolve("a"), FormatMarker.Mode.ONE_JVM);
 
     assertThatThrownBy(() ->
             await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))

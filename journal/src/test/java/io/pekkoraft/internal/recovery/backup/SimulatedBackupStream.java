@@ -3,7 +3,6 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -24,8 +23,8 @@ public final class SimulatedBackupStream {
   /** Takes a backup on a node, and completes with the bytes that a {@link BackupWriter} reads. */
   public static CompletableFuture<byte[]> read(ActorSystem<?> system) {
     var node = BackupNode.get(system);
-    Optional<BackupScope> scope = node.eventGroups().map(BackupScope::of);
-    return BackupSource.open(system, node, scope, /* isForArchive= */ false, () -> false)
+
+    return BackupSource.open(system, node, node.scope(), /* isForArchive= */ false, () -> false)
         .thenCompose(source -> new SimulatedBackupStream(source).readAll());
   }
 

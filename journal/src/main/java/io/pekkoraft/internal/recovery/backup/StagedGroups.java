@@ -157,7 +157,7 @@ public final class StagedGroups implements AutoCloseable {
     files.createDirectory(database);
     for (var file : backup.manifest().checkpoints().get(group).files()) {
       files.rename(
-          source.resolve(BackupManifest.fileOf(group, file)), database.resolve(file.name()));
+          source.resolve(BackupManifest.fileOf(group, file.name())), database.resolve(file.name()));
     }
     applyBatches(backup, group, database);
   }
@@ -174,7 +174,7 @@ public final class StagedGroups implements AutoCloseable {
       copies.forEach(copy -> writers.put(copy, new PipelineStage("restore-copy")));
       for (var file : backup.manifest().checkpoints().get(group).files()) {
         backup.readChunks(
-            BackupManifest.fileOf(group, file),
+            BackupManifest.fileOf(group, file.name()),
             chunk -> {
               forEach(writers, file.name(), target -> files.append(target, Bytes.wrap(chunk)));
               progress.accept(chunk.length);
@@ -200,9 +200,14 @@ public final class StagedGroups implements AutoCloseable {
    */
   private void applyBatches(BackupDirectory backup, int group, Path copy) {
     try (var store = new NewStore(files, copy)) {
-      var end = backup.positions().get(group);
+      var end = SavedEventGroups.positions(backup.positions()).get(group);
       Supplier<BatchPosition> reached = () -> store.stored().position().orStartOf(end.group());
-      backup.readBatches(group, batch -> store.write(batch, reached.get().after(List.of(batch))));
+      backup.readBatches(
+          group,
+          bytes -> {
+            var batch = Mutations.parse(bytes);
+            store.write(batch, reached.get().after(List.of(batch)));
+          });
       if (!reached.get().equals(end)) {
         throw new StorageEngine.Damaged(
             "The files of "

@@ -10,7 +10,6 @@ import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
-import io.pekkoraft.store.javadsl.Backups;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -75,7 +74,8 @@ class BackupWriterTest {
         assertThat(directory).isEmptyDirectory();
       }
     }
-    assertThat(write(whole)).isEqualTo(Backups.verify(directory.resolve("backup")));
+    assertThat(write(whole))
+        .isEqualTo(BackupDirectory.open(directory.resolve("backup")).verify(it -> {}));
   }
 
   @Test
@@ -101,7 +101,7 @@ class BackupWriterTest {
         .hasMessage("The read handle is lost.");
     assertThat(directory).isEmptyDirectory();
     assertThat(write(concat(unfinished, restart, stream(30))))
-        .isEqualTo(Backups.verify(directory.resolve("backup")));
+        .isEqualTo(BackupDirectory.open(directory.resolve("backup")).verify(it -> {}));
   }
 
   @Test
