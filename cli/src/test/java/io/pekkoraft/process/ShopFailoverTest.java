@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.Marker;
 import io.pekkoraft.S3Server;
-import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -263,7 +263,7 @@ class ShopFailoverTest {
     former.ctl("open").exits(0);
 
     promoted.nodes().forEach(ShopNode::wipe);
-    try (var archive = ObjectStore.at(former.archive())) {
+    try (var archive = ObjectStores.at(former.archive())) {
       archive.list("standby/").keySet().forEach(archive::delete);
     }
     former.region().report("the failover is abandoned");
@@ -279,7 +279,7 @@ class ShopFailoverTest {
   /** Copies all objects of a stopped cluster's archive into a directory. */
   private static Path downloadArchive(Cluster cluster) throws IOException {
     var directory = cluster.region().directory().resolve("data/archive-" + cluster.name());
-    try (var archive = ObjectStore.at(cluster.archive())) {
+    try (var archive = ObjectStores.at(cluster.archive())) {
       for (var name : archive.list("").keySet()) {
         var file = directory.resolve(name);
         Files.createDirectories(file.getParent());

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.recovery.archive.SingleBackup;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import io.pekkoraft.internal.recovery.standby.Promotion;
 import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
@@ -70,7 +71,7 @@ final class StandbyCommands {
 
     private ObjectStore open(String archive) {
       try {
-        return ObjectStore.at(location == null ? archive : location);
+        return ObjectStores.at(location == null ? archive : location);
       } catch (IllegalArgumentException e) {
         throw new CommandException(ExitCode.USAGE, e.getMessage());
       }

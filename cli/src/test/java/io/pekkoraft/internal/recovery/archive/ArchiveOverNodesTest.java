@@ -20,7 +20,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
-import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.Backups;
@@ -139,7 +139,7 @@ class ArchiveOverNodesTest {
     for (var place :
         List.of(
             s3.location("sizes") + "&encryption=AES256", directory.resolve("sizes").toString())) {
-      try (var store = ObjectStore.at(place)) {
+      try (var store = ObjectStores.at(place)) {
         store.prepare();
         var chunk = TestEvents.payload(1 << 20).bytes();
         for (var count : List.of(0, 1, 9)) {
@@ -303,7 +303,7 @@ class ArchiveOverNodesTest {
       "an emptied bucket is a problem on all nodes, until `ctl claim-archive` on any of them")
   void emptied() throws Exception {
 
-    try (var store = ObjectStore.at(location)) {
+    try (var store = ObjectStores.at(location)) {
       for (var names = store.list("").keySet(); !names.isEmpty(); names = store.list("").keySet()) {
         names.forEach(store::delete);
       }

@@ -25,7 +25,7 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
-import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
@@ -267,7 +267,7 @@ class StandbyOverNodesTest {
   void lostArchive() throws Exception {
     var source = Archive.at(archive());
     var coordination =
-        new StandbyCoordination(ObjectStore.at(directory.resolve("agreed").toString()));
+        new StandbyCoordination(ObjectStores.at(directory.resolve("agreed").toString()));
     try (var files = new LocalFiles(16 << 20);
         var systems = new PersistenceSystems(directory)) {
       var former = systems.start("former", archiving());

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,10 +52,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   /**
    * Opens the archive at a location, which is a directory or an S3 address. See {@link
-   * ObjectStore#at}.
+   * ObjectStores#at}.
    */
   public static Archive at(String location) {
-    return new Archive(ObjectStore.at(location));
+    return new Archive(ObjectStores.at(location));
   }
 
   /**
@@ -62,7 +63,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
    * for commands that accept both. An S3 location always counts as an archive.
    */
   public static boolean isAt(String location) {
-    try (var store = ObjectStore.at(location)) {
+    try (var store = ObjectStores.at(location)) {
       return !(store instanceof DirectoryStore directory)
           || directory.hasEntry(name -> name.matches("claims|generation-\\d+"));
     }

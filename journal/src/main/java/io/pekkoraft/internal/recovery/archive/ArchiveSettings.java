@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
-import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -73,7 +73,7 @@ public record ArchiveSettings(
     if (settings.location().isEmpty() || settings.location().equals("off")) {
       return Optional.empty();
     }
-    try (var store = ObjectStore.at(settings.location())) {
+    try (var store = ObjectStores.at(settings.location())) {
       require(
           !(store instanceof DirectoryStore directory
               && directory.overlaps(config.getString("data-dir"))),

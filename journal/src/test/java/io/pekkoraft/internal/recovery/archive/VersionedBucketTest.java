@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LongRun;
 import io.pekkoraft.S3Server;
-import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -28,7 +28,7 @@ class VersionedBucketTest {
       "after many segments and their expiry, the newest instant restores, and no expired one")
   void expiry(@TempDir Path directory) throws Exception {
     try (var s3 = new S3Server(directory);
-        var store = ObjectStore.at(s3.location("shop"))) {
+        var store = ObjectStores.at(s3.location("shop"))) {
       var cluster = new ModelCluster(100, store, 1);
       var first = cluster.catchUp();
       for (var number = 1; number <= UNVERSIONED + SEGMENTS; number++) {

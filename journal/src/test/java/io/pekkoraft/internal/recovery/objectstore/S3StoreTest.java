@@ -89,7 +89,7 @@ class S3StoreTest {
   }
 
   private ObjectStore storeWith(HttpHandler handler) throws IOException {
-    return ObjectStore.at(serve(HttpServer.create(loopback(), 0), handler));
+    return ObjectStores.at(serve(HttpServer.create(loopback(), 0), handler));
   }
 
   private static Iterator<Bytes> twoParts() {
