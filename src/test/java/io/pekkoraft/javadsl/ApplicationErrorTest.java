@@ -45,6 +45,8 @@ class ApplicationErrorTest {
           // A fatal error that reached Pekko would exit the JVM.
           ConfigFactory.parseString(
                   "pekko.jvm-exit-on-fatal-error = on, pekko-raft.temporary-data-dir = on")
+              .withFallback(
+                  ConfigFactory.parseString("pekko-raft.proposals.max-command-size = 1 MiB"))
               .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
               .withFallback(ConfigFactory.load()));
 

@@ -115,7 +115,7 @@ public final class NodeProcess {
         ConfigFactory.parseMap(fromArguments, "the command line")
             .withFallback(systemPropertiesAndConfigFile(arguments))
             .withFallback(defaults)
-            .withFallback(ConfigFactory.load())
+            .withFallback(ConfigFactory.load().withoutPath(TicketOfficeConfig.DEMO_NODES))
             .resolve();
     // Reject unknown settings now, before the node waits for its host name to resolve.
     UnknownSettingsCheck.refuse(config);

@@ -10,6 +10,9 @@ import org.apache.pekko.actor.Address;
 
 /** Builds the Pekko configuration of a node of the ticket office demo. */
 final class TicketOfficeConfig {
+  /** The block of {@code application.conf} for the nodes that the demo runs in one process. */
+  static final String DEMO_NODES = "ticket-office";
+
   private static final String REPLICAS = "pekko-raft.placement.replicas";
 
   private TicketOfficeConfig() {}

@@ -22,8 +22,7 @@ import org.apache.pekko.http.javadsl.server.Directives;
  * can kill a node from a web page to watch the failover.
  *
  * <p>The HTTP server has its own actor system, which keeps running when a node is killed. The
- * server's settings are in {@code application.conf}, and the nodes' settings are in {@code
- * ticket-office-demo.conf}.
+ * settings of the server and of the nodes are in {@code application.conf}.
  */
 public final class TicketOfficeDemo {
 

@@ -65,7 +65,7 @@ final class TicketOfficeNodes {
 
   private static Config sharedConfig(Config config) {
     return ConfigFactory.defaultOverrides()
-        .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
+        .withFallback(config.getConfig(TicketOfficeConfig.DEMO_NODES))
         .withFallback(config);
   }
 

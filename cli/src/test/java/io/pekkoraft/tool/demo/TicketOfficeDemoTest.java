@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,14 +115,35 @@ class TicketOfficeDemoTest {
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {
+    return startFirstNode(ConfigFactory.load());
+  }
+
+  private TicketOfficeNodes startFirstNode(Config application) throws Exception {
     var config =
         ConfigFactory.parseMap(
                 Map.of("pekko-raft.data-dir", data.toString(), "pekko-raft.demo.port", 0))
-            .withFallback(ConfigFactory.load());
+            .withFallback(application);
     var nodes = new TicketOfficeNodes(config, Runnable::run);
     stopActions.add(nodes::terminate);
     await(nodes.start("n1"));
     return nodes;
+  }
+
+  @Test
+  @DisplayName("a change of the top-level application.conf reaches the nodes of the demo")
+  void readsApplicationConf() throws Exception {
+    var text = Files.readString(Path.of("application.conf"));
+    assertThat(ConfigFactory.parseResources("application.conf"))
+        .as("the resource that the demo loads")
+        .isEqualTo(ConfigFactory.parseString(text));
+    var changed =
+        text.replace("number-of-shards = 9", "number-of-shards = 7").replace("1100 KiB", "2 MiB");
+
+    var nodes = startFirstNode(ConfigFactory.load(ConfigFactory.parseString(changed)));
+
+    var config = nodes.requireRunning("n1").system().settings().config();
+    assertThat(config.getInt("pekko.cluster.sharding.number-of-shards")).isEqualTo(7);
+    assertThat(config.getString("pekko-raft.proposals.max-command-size")).isEqualTo("2 MiB");
   }
 
   @Test

@@ -33,7 +33,8 @@ final class JournalSettingsCheck {
           "pekko-raft.event-store.erase-within",
           "pekko-raft.event-store.scrub.interval");
 
-  private static final Set<String> LIBRARY_FILES = Set.of("reference.conf", "pekko-raft-test.conf");
+  private static final Set<String> LIBRARY_FILES =
+      Set.of("reference.conf", "pekko-raft-journal-test.conf");
 
   private JournalSettingsCheck() {}
 
@@ -43,6 +44,9 @@ final class JournalSettingsCheck {
    * @throws IllegalArgumentException if an archive is configured
    */
   static void run(Config config) {
+    if (!config.hasPath(ARCHIVE)) {
+      return; // Without the journal module, its settings are rejected as unknown.
+    }
     if (!Set.of("", "off").contains(config.getString(ARCHIVE))) {
       throw new IllegalArgumentException(
           ARCHIVE

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.node;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
@@ -11,6 +12,7 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
+import io.pekkoraft.internal.core.common.files.IgnoredIncludes;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -134,6 +136,15 @@ class ConfigLayoutsTest {
         .hasMessageContaining("Write include classpath(\"base\")");
     assertThatThrownBy(() -> start(layout, SETTINGS + "include \"pekko-raft-tls\""))
         .hasMessageContaining("Write include classpath(\"pekko-raft-tls\")");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pekko-raft-persistence", "pekko-raft-cluster"})
+  @DisplayName("an ignored include does no harm if another line has loaded its file")
+  void ignoredButLoaded(String name) throws Exception {
+    var config = Layout.BARE_FILE_NAME.load.apply(SETTINGS + "include \"" + name + "\"");
+
+    assertThatCode(() -> IgnoredIncludes.refuse(config, loader)).doesNotThrowAnyException();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.transport;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.pekko.LibraryExtensions;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
@@ -91,6 +92,11 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   public NodeMessageSerializer(ExtendedActorSystem system) {
     super(system, MANIFESTS);
     peerMessageSerializer = new RaftSerializer(system);
+    // Check that the application has not removed the library's entries from Pekko's
+    // library-extensions settings. The library's logging filter normally runs this check when the
+    // actor system starts, but an application may replace that filter. Repeat the check here,
+    // because every node loads its serializers before it joins a cluster.
+    LibraryExtensions.require(system.settings().config());
   }
 
   @Override

@@ -12,7 +12,6 @@ import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine.Repl
 import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine.State;
 import io.pekkoraft.internal.cluster.placement.gossip.NodeGossip.Gossip;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.pekko.LibraryExtensions;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.serialization.ManifestSerializer;
 import java.io.IOException;
@@ -69,11 +68,6 @@ public final class PlacementSerializer extends ManifestSerializer {
     super(
         system,
         TYPES.keySet().stream().collect(Collectors.toMap(TYPES::get, manifest -> manifest)));
-    // Check that the application has not removed the library's entries from Pekko's
-    // library-extensions settings. The library's logging filter normally runs this check when the
-    // actor system starts, but an application may replace that filter. Repeat the check here,
-    // because every node loads its serializers before it joins a cluster.
-    LibraryExtensions.require(system.settings().config());
   }
 
   @Override

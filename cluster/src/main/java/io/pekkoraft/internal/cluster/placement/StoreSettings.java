@@ -10,11 +10,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * The settings that determine the size of the event store.
  *
  * @param groups the number of event groups, which are the Raft groups over which the entities are
- *     distributed ({@code pekko-raft.event-store.groups})
+ *     distributed ({@code pekko-raft.event-store.groups}), or 0 without the journal module
  * @param replicas the number of replicas of each group in a new cluster ({@code
  *     pekko-raft.placement.replicas})
  */
 public record StoreSettings(int groups, int replicas) {
+  private static final String GROUPS = "pekko-raft.event-store.groups";
 
   /**
    * Reads the settings from the configuration of the actor system.
@@ -27,7 +28,7 @@ public record StoreSettings(int groups, int replicas) {
 
   static StoreSettings of(Config config) {
     return new StoreSettings(
-        SettingsReader.count(config, "pekko-raft.event-store.groups", Slices.COUNT),
+        config.hasPath(GROUPS) ? SettingsReader.count(config, GROUPS, Slices.COUNT) : 0,
         SettingsReader.count(config, "pekko-raft.placement.replicas", PlacementRules.MAX_REPLICAS));
   }
 }

@@ -36,7 +36,12 @@ record SharedSettings(Map<String, String> values) {
 
   static SharedSettings of(Config config) {
     Map<String, String> values = new TreeMap<>();
-    READERS.forEach((key, reader) -> values.put(key, reader.apply(config, key)));
+    // The journal's settings exist only if the application has that module.
+    READERS.forEach((key, reader) -> {
+      if (config.hasPath(key)) {
+        values.put(key, reader.apply(config, key));
+      }
+    });
     return new SharedSettings(values);
   }
 
@@ -51,6 +56,7 @@ record SharedSettings(Map<String, String> values) {
   private static Stream<Problem> problemOf(String key, SortedMap<String, SharedSettings> byNode) {
     SortedMap<String, String> values = new TreeMap<>();
     byNode.forEach((node, own) -> values.put(node, own.values.getOrDefault(key, "")));
+    values.values().removeIf(String::isEmpty);
     if (values.values().stream().distinct().count() < 2) {
       return Stream.empty();
     }

@@ -30,6 +30,18 @@ class SharedSettingsTest {
         .contains("pekko-raft.event-store.erase-within is ", " on n3");
   }
 
+  @Test
+  @DisplayName("a node without the journal module differs in none of the journal's settings")
+  void withoutJournalModule() {
+    var without =
+        SharedSettings.of(ConfigFactory.defaultReference().withoutPath("pekko-raft.event-store"));
+
+    assertThat(
+            SharedSettings.problems(
+                new TreeMap<>(Map.of("n1", erasingWithin("7d"), "n2", without))))
+        .isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -98,7 +98,9 @@ public final class IgnoredIncludes {
 
   private boolean leadsToMissingFile(String name, Set<String> visited) {
     if (name.equals("pekko-raft") || name.startsWith("pekko-raft-")) {
-      return !loadedResources.contains(name + ".conf");
+      // The values of an include of the cluster or the journal come from the file of that module.
+      return !loadedResources.contains(name + ".conf")
+          && !loadedResources.contains(name + "-module.conf");
     }
     return visited.add(name)
         && includes(ANY_INCLUDE, textOfResource(name + ".conf")).stream()

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.common.pekko;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.util.OptionalModule;
 import java.util.List;
 
 /**
@@ -25,7 +26,12 @@ public final class LibraryExtensions {
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       return;
     }
-    for (var section : List.of("pekko", "pekko.actor.typed")) {
+    // Only the cluster module has a typed extension.
+    var sections =
+        OptionalModule.CLUSTER.isPresent()
+            ? List.of("pekko", "pekko.actor.typed")
+            : List.of("pekko");
+    for (var section : sections) {
       var key = section + ".library-extensions";
       if (config.getStringList(key).stream().noneMatch(it -> it.startsWith("io.pekkoraft."))) {
         throw new IllegalArgumentException(

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.common.settings;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.util.OptionalModule;
 
 /**
  * Detects which of the library's configuration files, such as {@code pekko-raft-cluster.conf}, an
@@ -43,6 +44,11 @@ public final class IncludedConfigs {
     return hasCluster(config) && !hasPersistence(config);
   }
 
+  /** Returns the name of the include that a cluster node uses, for error messages. */
+  public static String clusterInclude(Config config) {
+    return isWithoutJournal(config) ? "pekko-raft-cluster" : "pekko-raft";
+  }
+
   public static boolean hasCluster(Config config) {
     return config.hasPath(CLUSTER_MARK);
   }
@@ -61,6 +67,6 @@ public final class IncludedConfigs {
    * means that the application has not overridden it.
    */
   public static boolean isFromClusterInclude(Config config, String key) {
-    return "pekko-raft-cluster.conf".equals(config.getValue(key).origin().resource());
+    return OptionalModule.CLUSTER.resource().equals(config.getValue(key).origin().resource());
   }
 }

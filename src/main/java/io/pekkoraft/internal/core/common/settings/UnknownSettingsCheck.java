@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.common.settings;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigUtil;
-import java.util.List;
+import io.pekkoraft.internal.core.common.util.OptionalModule;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -39,10 +39,18 @@ public final class UnknownSettingsCheck {
               "[^.]*dispatcher", // A dispatcher may be set to the name of another dispatcher.
               "([^.]*dispatcher|leadership\\.priorities|demo)\\..+",
               "local-journal\\.event-adapter(s|-bindings)\\..+",
+              "version")); // Maven passes -Dpekko-raft.version on to the tests of an application.
+
+  /** The keys of the journal's plugins, which are valid if the application has that module. */
+  private static final Pattern OF_PLUGINS =
+      Pattern.compile(
+          String.join(
+              "|",
               "persistence\\.(journal|snapshot-store|state)\\..+",
               "persistence\\.(timeout|query\\.(class|namespace|write-plugin|replay-dispatcher))",
-              "persistence\\.query\\.skip-unreadable",
-              "version")); // Maven passes -Dpekko-raft.version on to the tests of an application.
+              "persistence\\.query\\.skip-unreadable"));
+
+  private static final boolean HAS_PLUGINS = OptionalModule.JOURNAL.isPresent();
 
   private UnknownSettingsCheck() {}
 
@@ -53,36 +61,23 @@ public final class UnknownSettingsCheck {
    * @throws IllegalArgumentException if the check finds unknown keys. The message lists all of them
    */
   public static void refuseInSection(Config section) {
-    var unknown =
-        keysOf(section).stream()
-            .filter(key -> !isSetting(key))
-            .sorted()
-            .map(key -> ROOT + "." + key)
-            .toList();
+    var unknown = keysOf(section).stream().filter(key -> !isSetting(key)).sorted().toList();
     if (!unknown.isEmpty()) {
       throw new IllegalArgumentException(
           "Pekko Raft does not know the settings "
-              + unknown
+              + unknown.stream().map(key -> ROOT + "." + key).toList()
               + ". Compare their names with its reference.conf, and correct or remove them. Move"
               + " settings of your own out of pekko-raft."
-              + adviceForMovedKeys(unknown));
+              + OptionalModule.missingFor(unknown)
+                  .map(module ->
+                      " Settings such as "
+                          + ROOT
+                          + "."
+                          + unknown.stream().filter(module::owns).findFirst().orElseThrow()
+                          + " need "
+                          + module.advice())
+                  .orElse(""));
     }
-  }
-
-  /**
-   * Returns advice to rename each unknown key in the section {@code event-store} for which the
-   * section {@code placement} has a setting of the same name. Those settings were in {@code
-   * event-store} in version 0.3.0.
-   */
-  private static String adviceForMovedKeys(List<String> unknown) {
-    var advice = new StringBuilder();
-    for (var key : unknown) {
-      var moved = key.replace(ROOT + ".event-store.", "placement.");
-      if (LISTED.contains(moved)) {
-        advice.append(" Rename " + key + " to " + ROOT + "." + moved + ".");
-      }
-    }
-    return advice.toString();
   }
 
   /**
@@ -100,6 +95,7 @@ public final class UnknownSettingsCheck {
   private static boolean isSetting(String key) {
     return LISTED.contains(key)
         || UNLISTED.matcher(key).matches()
+        || HAS_PLUGINS && OF_PLUGINS.matcher(key).matches()
         || isOfEveryJournalPlugin(key)
         || InternalLimits.isReplacedBy(key);
   }

@@ -12,6 +12,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  */
 public final class FactorySetting {
   private static final String KEY = "pekko-raft.monitoring.metrics";
+  private static final String HTTP_PORT = "pekko-raft.http.port"; // Of the cluster module.
   private static final String MICROMETER = "micrometer";
   private static final String PROMETHEUS_REGISTRY =
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
@@ -32,7 +33,8 @@ public final class FactorySetting {
     var classic = (ExtendedActorSystem) system.classicSystem();
     return setting(system).equals(MICROMETER)
         || !setting(system).isEmpty()
-            && !classic.settings().config().getString("pekko-raft.http.port").equals("off")
+            && classic.settings().config().hasPath(HTTP_PORT)
+            && !classic.settings().config().getString(HTTP_PORT).equals("off")
             && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY);
   }
 
@@ -85,8 +87,8 @@ public final class FactorySetting {
               + setting(system)
               + " can't be used: "
               + (e.getCause() == null ? e : e.getCause())
-              + ". The value must be auto, micrometer (which requires Micrometer on the class"
-              + " path), or \"\" for no metrics.",
+              + ". The value must be auto, micrometer (which requires Micrometer and"
+              + " io.pekkoraft:pekko-raft-cluster_2.13 on the class path), or \"\" for no metrics.",
           e);
     }
   }

@@ -35,13 +35,6 @@ class UnknownSettingsCheckTest {
                 + " pekko-raft.persistence.query.max-offset-length]");
   }
 
-  @Test
-  @DisplayName("the error gives the new name of a placement setting of 0.3.0")
-  void movedKey() {
-    assertThatThrownBy(() -> UnknownSettingsCheck.refuseInSection(section("event-store.zone = a")))
-        .hasMessageEndingWith("Rename pekko-raft.event-store.zone to pekko-raft.placement.zone.");
-  }
-
   @ParameterizedTest
   @DisplayName("the keys of dispatchers, priorities and plugins are known")
   @ValueSource(
@@ -49,11 +42,9 @@ class UnknownSettingsCheckTest {
         "dispatcher.thread-pool-executor.fixed-pool-size = 4",
         "own-dispatcher.type = PinnedDispatcher",
         "blocking-dispatcher = pekko.actor.default-blocking-io-dispatcher",
-        "persistence.query.replay-dispatcher = own-dispatcher",
         "leadership.priorities.p1 = 1",
         "local-journal.recovery-event-timeout = 1m",
-        "local-journal.event-adapters.own = com.example.Adapter",
-        "persistence.journal.event-adapters.own = com.example.Adapter"
+        "local-journal.event-adapters.own = com.example.Adapter"
       })
   void acceptsUnlistedKeys(String setting) {
     assertThatCode(() -> UnknownSettingsCheck.refuseInSection(section(setting)))
@@ -61,8 +52,8 @@ class UnknownSettingsCheckTest {
   }
 
   @ParameterizedTest
-  @DisplayName("the configurations of the library and of the demos have no unknown keys")
-  @ValueSource(strings = {"pekko-raft", "pekko-raft-test", "ticket-office-demo", "simulation"})
+  @DisplayName("the configurations of the library have no unknown keys")
+  @ValueSource(strings = {"pekko-raft-node", "pekko-raft-test", "simulation"})
   void acceptsOwnConfigurations(String resource) {
     assertThatCode(() -> UnknownSettingsCheck.refuse(ConfigFactory.load(resource)))
         .doesNotThrowAnyException();
@@ -70,7 +61,7 @@ class UnknownSettingsCheckTest {
 
   @ParameterizedTest
   @DisplayName("an actor system with an unknown setting does not start, and creates no file")
-  @ValueSource(strings = {"in-memory.conf", "pekko-raft-persistence.conf", "pekko-raft.conf"})
+  @ValueSource(strings = {"in-memory.conf", "pekko-raft-node.conf"})
   void refusesTheStart(String resource, @TempDir Path directory) {
     var settings =
         Map.of(

@@ -30,8 +30,8 @@ class SettingsInventoryTest {
               // The keys that Pekko defines for every dispatcher, persistence plugin and lease.
               "pekko-raft\\.([a-z-]*dispatcher|local-journal|lease)\\..+",
               "pekko-raft\\.persistence\\.[a-z-]+\\.(class|circuit-breaker|replay-filter|recovery-).*",
-              // The mark by which a node recognizes its include.
-              "pekko-raft\\.node\\.enabled"));
+              // The marks by which a node recognizes its includes.
+              "pekko-raft\\.(node\\.enabled|missing-module\\..+)"));
 
   private static List<String> settings() {
     var files = Stream.of("reference", "pekko-raft", "pekko-raft-tls", "pekko-raft-test");

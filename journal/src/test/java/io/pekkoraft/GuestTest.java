@@ -35,7 +35,8 @@ class GuestTest {
   /** The page that lists the settings and internal classes of Pekko on which the library relies. */
   static final Path PAGE = Path.of("docs/reference/pekko-internals.md");
 
-  private static final Path RESOURCES = Path.of("src/main/resources");
+  private static final List<Path> RESOURCES =
+      Stream.of("", "cluster", "journal").map(it -> Path.of(it, "src/main/resources")).toList();
   private static final Predicate<String> HAS_OUR_NAME =
       Pattern.compile("pekko-raft|io[.]pekkoraft[.]").asPredicate();
 
@@ -57,10 +58,22 @@ class GuestTest {
     return ConfigFactory.parseFile(file.toFile());
   }
 
-  /** The entries outside the section pekko-raft that a file adds to the defaults, or changes. */
-  private static List<String> changedBy(Path file, Config others) {
+  /** The defaults of all modules, not yet resolved. */
+  private static Config ownDefaults() {
+    return RESOURCES.stream()
+        .map(directory -> parse(directory.resolve("reference.conf")))
+        .reduce(ConfigFactory.empty(), Config::withFallback);
+  }
+
+  /** The entries outside the section pekko-raft that the modules add to the defaults, or change. */
+  private static List<String> changedIn(Config others) {
     var before = others.resolve();
-    return parse(file).withFallback(others).resolve().withoutPath("pekko-raft").entrySet().stream()
+    return ownDefaults()
+        .withFallback(others)
+        .resolve()
+        .withoutPath("pekko-raft")
+        .entrySet()
+        .stream()
         .filter(it ->
             !before.hasPath(it.getKey()) || !before.getValue(it.getKey()).equals(it.getValue()))
         .map(Map.Entry::getKey)
@@ -70,12 +83,11 @@ class GuestTest {
   @Test
   @DisplayName("reference.conf only adds entries under the library's names, and extends lists")
   void referenceOnlyAdds() throws IOException {
-    var file = RESOURCES.resolve("reference.conf");
     var others = defaultsOfOthers();
     var before = others.resolve();
-    var after = parse(file).withFallback(others).resolve();
+    var after = ownDefaults().withFallback(others).resolve();
 
-    var changed = changedBy(file, others);
+    var changed = changedIn(others);
 
     assertThat(changed).contains("pekko.library-extensions", "pekko.actor.serializers.pekko-raft");
     for (var key : changed) {
@@ -125,15 +137,18 @@ class GuestTest {
             .results()
             .map(it -> ConfigUtil.splitPath(it.group(1)))
             .toList();
-    var keys = new ArrayList<>(changedBy(RESOURCES.resolve("reference.conf"), defaultsOfOthers()));
-    try (Stream<Path> files = Files.list(RESOURCES)) {
-      files
-          .filter(file -> file.getFileName().toString().matches("pekko-raft.*[.]conf"))
-          .flatMap(file -> parse(file).withoutPath("pekko-raft").entrySet().stream())
-          .forEach(entry -> keys.add(entry.getKey()));
+    var keys = new ArrayList<>(changedIn(defaultsOfOthers()));
+    for (var directory : RESOURCES) {
+      try (Stream<Path> files = Files.list(directory)) {
+        files
+            .filter(file -> file.getFileName().toString().matches("pekko-raft.*[.]conf"))
+            .flatMap(file -> parse(file).withoutPath("pekko-raft").entrySet().stream())
+            .forEach(entry -> keys.add(entry.getKey()));
+      }
     }
     assertThat(keys).contains("pekko.actor.provider");
 
+    keys.removeIf(key -> key.startsWith("pekko-raft-"));
     keys.removeIf(key ->
         named.stream()
             .anyMatch(
