@@ -51,7 +51,7 @@ public final class Throttle implements IntConsumer {
 
   /**
    * Records a read of the given size, and returns how long the caller must pause before the next
-   * read. This method is for callers that must not sleep, such as a {@link BackgroundJob}.
+   * read. This method is for callers that must not sleep, such as a {@code BackgroundJob}.
    */
   public Duration pauseAfter(int bytes) {
     return Duration.ofNanos(Math.max(0, reserve(bytes)));

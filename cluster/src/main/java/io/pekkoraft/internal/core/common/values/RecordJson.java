@@ -49,7 +49,7 @@ public final class RecordJson {
    */
   public static JsonMapper.Builder builder() {
     return JsonMapper.builder()
-        .addModules(new Jdk8Module(), scalars(), new ValueModule())
+        .addModules(new Jdk8Module(), scalars(), new ValueModule(), new BackupValueModule())
         .disable(MapperFeature.USE_GETTERS_AS_SETTERS)
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)

@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.core.transport.node;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.common.values.BackupValueModule;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.core.transport.request.NodeService;
 import java.time.Duration;
@@ -33,6 +35,9 @@ import org.apache.pekko.pattern.StatusReply;
  * @param <R> the type of the reply
  */
 public final class TypedService<Q, R> {
+  private static final ObjectMapper MAPPER =
+      RaftCbor.recordMapper().registerModule(new BackupValueModule());
+
   private final Optional<ClockedCalls> calls;
   private final SystemClock clock;
   private final Class<R> replyType;
@@ -89,7 +94,7 @@ public final class TypedService<Q, R> {
 
   private CompletionStage<StatusReply<byte[]>> answer(byte[] content, Class<Q> requestType) {
     return CompletableFuture.completedStage(content)
-        .thenCompose(bytes -> handler.apply(RaftCbor.read(Bytes.wrap(bytes), requestType)))
+        .thenCompose(bytes -> handler.apply(decode(bytes, requestType)))
         .thenApply(reply -> StatusReply.success(isBulk() ? (byte[]) reply : RaftCbor.write(reply)))
         .exceptionally(failure ->
             StatusReply.error(
@@ -124,6 +129,15 @@ public final class TypedService<Q, R> {
     }
     return clocked
         .call(node, request, timeout)
-        .thenApply(status -> RaftCbor.read(Bytes.wrap(status.getValue()), replyType));
+        .thenApply(status -> decode(status.getValue(), replyType));
+  }
+
+  /**
+   * Deserializes a request or a reply.
+   *
+   * @throws IllegalArgumentException if the bytes are not a valid value of {@code type}
+   */
+  public static <T> T decode(byte[] bytes, Class<T> type) {
+    return RaftCbor.read(MAPPER.readerFor(type), Bytes.wrap(bytes));
   }
 }

@@ -10,7 +10,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * node that is not running. Restoring a backup creates new Raft groups, and uses this interface to
  * store their founding members (their initial peers) on the node.
  *
- * <p>{@link OfflineNode} writes real files, and tests have their own implementation. The methods
+ * <p>{@code OfflineNode} writes real files, and tests have their own implementation. The methods
  * block.
  */
 public interface FounderStorage extends AutoCloseable {
