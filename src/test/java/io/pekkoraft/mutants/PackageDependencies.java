@@ -1,20 +1,22 @@
 package io.pekkoraft.mutants;
 
 import static java.util.stream.Collectors.toSet;
+import static javax.tools.StandardLocation.CLASS_PATH;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.tools.JavaFileManager;
+import javax.tools.JavaFileObject;
+import javax.tools.JavaFileObject.Kind;
 
 /** The dependencies between the packages of this library, read from the compiled classes. */
 final class PackageDependencies {
@@ -25,27 +27,33 @@ final class PackageDependencies {
 
   private PackageDependencies() {}
 
-  /** Reads the dependencies from all class files below the directories {@code roots}. */
-  static PackageDependencies of(Path... roots) {
+  /**
+   * Reads the dependencies of the main classes on the class path, and of the test classes in or
+   * below {@code testPackages}, which are relative to {@code io.pekkoraft}.
+   */
+  static PackageDependencies of(JavaFileManager files, String... testPackages) {
     var dependencies = new PackageDependencies();
-    for (var root : List.of(roots)) {
-      try (var files = Files.walk(root)) {
-        files.filter(file -> file.toString().endsWith(".class")).forEach(dependencies::add);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+    var prefixes = Stream.of(testPackages).map(name -> "io.pekkoraft." + name + ".").toList();
+    try {
+      for (var file : files.list(CLASS_PATH, "io.pekkoraft", Set.of(Kind.CLASS), true)) {
+        var name = files.inferBinaryName(CLASS_PATH, file);
+        if (SourceFiles.isMainClass(name) || prefixes.stream().anyMatch(name::startsWith)) {
+          dependencies.add(name, file);
+        }
       }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return dependencies;
   }
 
-  private void add(Path file) {
-    try {
+  private void add(String className, JavaFileObject file) {
+    try (var in = file.openInputStream()) {
       // A class file stores ASCII class names as plain bytes, so a text search finds them.
-      var constants = Files.readString(file, StandardCharsets.ISO_8859_1);
+      var constants = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
       var names =
           CLASS_NAME.matcher(constants).results().map(name -> name.group(1)).collect(toSet());
-      var path = file.getParent().toString();
-      var dependent = path.substring(path.indexOf("io/pekkoraft"));
+      var dependent = packageOf(className).replace('.', '/');
       names.forEach(
           used -> directDependents.computeIfAbsent(used, name -> new HashSet<>()).add(dependent));
     } catch (IOException e) {

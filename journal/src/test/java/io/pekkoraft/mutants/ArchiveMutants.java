@@ -19,57 +19,53 @@ final class ArchiveMutants {
 
   private ArchiveMutants() {}
 
-  private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/recovery/archive/" + type + ".java", text, replacement);
-  }
-
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
             "the archive trusts all times",
             PREFIX,
             Scenario.ARCHIVE,
-            in("TrustedTimes", "if (!write.time().isTrusted() ||", "if ("),
-            in("TrustedTimes", "if (!began.isTrusted())", "if (false)")),
+            edit("TrustedTimes", "if (!write.time().isTrusted() ||", "if ("),
+            edit("TrustedTimes", "if (!began.isTrusted())", "if (false)")),
         mutant(
             "a machine set takes the first folder that seems unused",
             PREFIX,
             Scenario.MACHINE_SETS,
-            in("MachineSetUploader", "!countedIn.equals(Optional.of(generation))", "true")),
+            edit("MachineSetUploader", "!countedIn.equals(Optional.of(generation))", "true")),
         mutant(
             "a machine set that has failed leaves a gap",
             PREFIX,
             Scenario.MACHINE_SETS,
-            in("MachineSetUploader", "unconfirmedManifest = Optional.of(manifest);", "")),
+            edit("MachineSetUploader", "unconfirmedManifest = Optional.of(manifest);", "")),
         mutant(
             "a machine set under a missing mount counts as stored",
             PREFIX,
             Scenario.MACHINE_SETS,
-            in("MachineSetUploader", "!archive.has(generation)", "false")),
+            edit("MachineSetUploader", "!archive.has(generation)", "false")),
         mutant(
             "the archive ignores the uncertain time of a write",
             PREFIX,
             Scenario.ARCHIVE_TIMES,
-            in("TrustedTimes", "if (!write.time().isTrusted() ||", "if (")),
+            edit("TrustedTimes", "if (!write.time().isTrusted() ||", "if (")),
         mutant(
             "a restore to a time takes the rest of its segment",
             PREFIX,
             Scenario.ARCHIVE,
-            in(
+            edit(
                 "RestorePlanner",
                 "|| write.time().millis() > millis + TrustedTimes.SKEW_MILLIS",
                 ""),
-            in("RestorePlanner", "else if (write.time().millis() <= millis)", "else")),
+            edit("RestorePlanner", "else if (write.time().millis() <= millis)", "else")),
         mutant(
             "a restore to a time stops before its segment",
             PREFIX,
             Scenario.ARCHIVE,
-            in("RestorePlanner", "else if (write.time().millis() <= millis)", "else if (false)")),
+            edit("RestorePlanner", "else if (write.time().millis() <= millis)", "else if (false)")),
         mutant(
             "a restore lacks an event at its own timestamp",
             PREFIX,
             Scenario.ARCHIVE_TIMES,
-            in(
+            edit(
                 "RestorePlanner",
                 "write.time().millis() <= millis",
                 "write.time().millis() < millis")),
@@ -77,17 +73,17 @@ final class ArchiveMutants {
             "the time in which no node ran is trusted",
             PREFIX,
             Scenario.ARCHIVE_TIMES,
-            in("TrustedTimes", "return wasObserved ||", "return true ||")),
+            edit("TrustedTimes", "return wasObserved ||", "return true ||")),
         mutant(
             "a revoked time range stays trusted",
             PREFIX,
             Scenario.ARCHIVE_TIMES,
-            in("UploadPlanner", "clock.revokedRange()", "Optional.empty()")),
+            edit("UploadPlanner", "clock.revokedRange()", "Optional.empty()")),
         mutant(
             "a write that commits slowly counts as a step back",
             RECOVERS,
             Scenario.ARCHIVE,
-            in(
+            edit(
                 "TrustedTimes",
                 "isBeforeEndOfOpenRange(millis + MAX_COMMIT_MILLIS)",
                 "isBeforeEndOfOpenRange(millis + SKEW_MILLIS)")),
@@ -95,7 +91,7 @@ final class ArchiveMutants {
             "expiry goes by the wall clock",
             STAYS,
             Scenario.ARCHIVE,
-            in(
+            edit(
                 "UploadPlanner",
                 "times, elapsed.take())",
                 "times, Math.max(0, clock.read().millis() - before.end().millis()))")),
@@ -103,12 +99,12 @@ final class ArchiveMutants {
             "expiry trusts a leap of the monotonic clock",
             STAYS,
             Scenario.ARCHIVE_TIMES,
-            in("ElapsedTime", "Math.min(now - tickedNanos, maxTickNanos)", "now - tickedNanos")),
+            edit("ElapsedTime", "Math.min(now - tickedNanos, maxTickNanos)", "now - tickedNanos")),
         mutant(
             "an empty location is taken for a new archive",
             STAYS,
             Scenario.ARCHIVE,
-            in(
+            edit(
                 "OwnershipCheck",
                 "checkNothingLost(found, lastSeen).or(() -> foreignHistory)",
                 "foreignHistory")),
@@ -116,42 +112,42 @@ final class ArchiveMutants {
             "a deposed archiver offers its segment",
             STAYS,
             Scenario.ARCHIVE_LOCATION,
-            in("Archiver", "!archive.isNewest(own.generation)", "false")),
+            edit("Archiver", "!archive.isNewest(own.generation)", "false")),
         mutant(
             "a failed upload is repeated with other content",
             STAYS,
             Scenario.ARCHIVE,
-            in("Archiver", "own.unconfirmed = Optional.of(upload);", "")),
+            edit("Archiver", "own.unconfirmed = Optional.of(upload);", "")),
         mutant(
             "a segment is not read back",
             STAYS,
             Scenario.ARCHIVE_LOCATION,
-            in("Archiver", "() -> readBack(upload.catalog(), own.catalog)", "() -> {}")),
+            edit("Archiver", "() -> readBack(upload.catalog(), own.catalog)", "() -> {}")),
         mutant(
             "a base backup is not read back",
             STAYS,
             Scenario.ARCHIVE_REQUESTS,
-            in("BaseUpload", "return size < 0 ? addToCatalog()", "return true ? addToCatalog()")),
+            edit("BaseUpload", "return size < 0 ? addToCatalog()", "return true ? addToCatalog()")),
         mutant(
             "a repeated upload counts as caught up",
             CAUGHT_UP,
             Scenario.ARCHIVE_REQUESTS,
-            in("Archiver", "!isRetry && !upload.isPartial()", "!upload.isPartial()")),
+            edit("Archiver", "!isRetry && !upload.isPartial()", "!upload.isPartial()")),
         mutant(
             "a round that is under way counts as caught up",
             CAUGHT_UP,
             Scenario.ARCHIVE_REQUESTS,
-            in("Archiver", "awaitingNextRound.add(result);", "awaitingThisRound.add(result);")),
+            edit("Archiver", "awaitingNextRound.add(result);", "awaitingThisRound.add(result);")),
         mutant(
             "a change of the catalog counts as recorded with any segment",
             CAUGHT_UP,
             Scenario.ARCHIVE_REQUESTS,
-            in("Archiver", "for (; plannedChanges > 0;", "for (; !changes.isEmpty();")),
+            edit("Archiver", "for (; plannedChanges > 0;", "for (; !changes.isEmpty();")),
         mutant(
             "a node trims its backlog without a confirmed segment",
             STAYS,
             Scenario.ARCHIVE_FAILOVER,
-            in(
+            edit(
                 "Archiver",
                 "followArchiver(all);",
                 "cluster.survey().thenAccept(it -> cluster.trimBacklog(it.stream().map("
@@ -160,17 +156,17 @@ final class ArchiveMutants {
             "a survey takes the replica that has applied least",
             PREFIX,
             Scenario.ARCHIVE_REQUESTS,
-            in("RunningCluster", "Collections.max(positions,", "Collections.min(positions,")),
+            edit("RunningCluster", "Collections.max(positions,", "Collections.min(positions,")),
         mutant(
             "expiry does not wait for the retention",
             STAYS,
             Scenario.ARCHIVE_EXPIRY,
-            in("ArchiveExpiry", ">= retention.toMillis()", ">= 0")),
+            edit("ArchiveExpiry", ">= retention.toMillis()", ">= 0")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,
             Scenario.ARCHIVE,
-            in(
+            edit(
                 "Archive",
                 "return store.size(object).isPresent();",
                 "return object.contains(\"segment\") ? store.list(object.replaceFirst(\"[^/]*$\","
@@ -179,36 +175,36 @@ final class ArchiveMutants {
             "a copy under other paths needs no override",
             HISTORY,
             Scenario.ARCHIVE_LOCATION,
-            in("OwnershipCheck", "moved == 0 || moved < stayed", "true")),
+            edit("OwnershipCheck", "moved == 0 || moved < stayed", "true")),
         mutant(
             "a copy does not wait for the original",
             HISTORY,
             Scenario.ARCHIVE_LOCATION,
-            in("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
+            edit("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
         mutant(
             "the drill does not read the restored records",
             DRILL,
             Scenario.DRILL,
-            in("ScratchRestore", "Exporter.readAll(handle, share -> advance(0));", "")),
+            edit("ScratchRestore", "Exporter.readAll(handle, share -> advance(0));", "")),
         mutant(
             "an interrupted drill stores its result",
             DRILL,
             Scenario.DRILL,
-            in("ScratchRestore", "advance(0);\n    store(report", "store(report")),
+            edit("ScratchRestore", "advance(0);\n    store(report", "store(report")),
         mutant(
             "a failed drill requests no base backup",
             DRILL,
             Scenario.DRILL,
-            in("DrillReportTask", "recorded.withBaseRequestedIn(own.number())", "recorded")),
+            edit("DrillReportTask", "recorded.withBaseRequestedIn(own.number())", "recorded")),
         mutant(
             "the archiver reads only the newest report of a drill",
             DRILL,
             Scenario.DRILL,
-            in("DrillReportTask", "number > 0;", "number > 0 && number == last;")),
+            edit("DrillReportTask", "number > 0;", "number > 0 && number == last;")),
         mutant(
             "a base that has failed its drill replaces the older ones",
             DRILL,
             Scenario.DRILL,
-            in("ArchiveExpiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
+            edit("ArchiveExpiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
   }
 }

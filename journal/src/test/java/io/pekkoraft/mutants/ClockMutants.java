@@ -14,9 +14,9 @@ final class ClockMutants {
   private static final String TRUSTED = "own: a trusted reading is true";
   private static final String OFFSETS = "own: a wrong clock does not move the offsets";
   private static final String SEARCH = "own: a query from a time is right";
-  private static final String CLOCK = "internal/core/common/clock/ClusterClock.java";
-  private static final String BASELINE = "internal/core/common/clock/ClockBaseline.java";
-  private static final String MARKS = "internal/store/schema/TimeSearch.java";
+  private static final String CLOCK = "ClusterClock";
+  private static final String BASELINE = "ClockBaseline";
+  private static final String MARKS = "TimeSearch";
 
   private ClockMutants() {}
 
@@ -56,17 +56,17 @@ final class ClockMutants {
             "offsets follow a jump",
             OFFSETS,
             Scenario.TIME,
-            edit("internal/store/writer/Watermark.java", "time.baselineMicros()", "time.micros()")),
+            edit("Watermark", "time.baselineMicros()", "time.micros()")),
         mutant(
             "a writer does not wait for the clocks of other nodes",
             OFFSETS,
             Scenario.TIME,
-            edit("internal/store/writer/WriterActor.java", "clock.time().isInitialized()", "true")),
+            edit("WriterActor", "clock.time().isInitialized()", "true")),
         mutant(
             "offsets that are ahead stand still",
             "own: an effect follows its cause",
             Scenario.TIME,
-            edit("internal/store/writer/HybridClock.java", "ahead < 0", "true")),
+            edit("HybridClock", "ahead < 0", "true")),
         mutant(
             "a search takes offsets for times",
             SEARCH,

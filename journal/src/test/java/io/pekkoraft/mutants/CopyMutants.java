@@ -13,9 +13,9 @@ final class CopyMutants {
   private static final String EXACT = "own: a copy has exactly the data of its source";
   private static final String RESUME = "own: a copy survives an election and a restart";
   private static final String BOUNDED = "own: a copy holds nothing for longer than it needs it";
-  private static final String COPY = "internal/store/transfer/CheckpointDownload.java";
-  private static final String HOLDER = "internal/store/transfer/CheckpointHolder.java";
-  private static final String UNFINISHED = "internal/store/replica/UnfinishedCopy.java";
+  private static final String COPY = "CheckpointDownload";
+  private static final String HOLDER = "CheckpointHolder";
+  private static final String UNFINISHED = "UnfinishedCopy";
 
   private CopyMutants() {}
 
@@ -44,7 +44,7 @@ final class CopyMutants {
             EXACT,
             Scenario.COPIES,
             edit(
-                "internal/store/transfer/CheckpointService.java",
+                "CheckpointService",
                 "after.after(page.batches()).digest() != page.digest()",
                 "false")),
         mutant(
@@ -56,10 +56,7 @@ final class CopyMutants {
             "a snapshot is installed before the copied batches are durable",
             "thesis §5.2",
             Scenario.CRASH_AFTER_COPY,
-            edit(
-                "internal/core/raft/persistence/SnapshotWriter.java",
-                "diskState.get().flush();",
-                "")),
+            edit("SnapshotWriter", "diskState.get().flush();", "")),
         mutant(
             "a copy begins again with each new leader",
             RESUME,
@@ -79,16 +76,13 @@ final class CopyMutants {
             "a leader goes on offering the snapshot with which a copy began",
             BOUNDED,
             Scenario.MOVING_OFFER,
-            edit(
-                "internal/core/raft/leader/LeaderSnapshots.java",
-                "copying.forEach(this::offerNewest);",
-                "")),
+            edit("LeaderSnapshots", "copying.forEach(this::offerNewest);", "")),
         mutant(
             "a checkpoint outlives its lease",
             BOUNDED,
             Scenario.COPIES,
             edit(
-                "internal/store/transfer/CheckpointLeases.java",
+                "CheckpointLeases",
                 "clock.nanoTime() - leases.get(handle).expiryNanos() > 0",
                 "false")));
   }

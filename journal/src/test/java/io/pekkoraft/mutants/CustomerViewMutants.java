@@ -18,8 +18,8 @@ final class CustomerViewMutants {
       "own: after an erasure, no table has a row that the handler would have deleted";
   private static final String OWN_WRITE =
       "own: a read after a wait has the event, and the earlier ones of its entity";
-  private static final String ORDER = "internal/projection/runtime/SourceOrder.java";
-  private static final String WAIT_RULES = "internal/projection/rules/WaitRules.java";
+  private static final String ORDER = "SourceOrder";
+  private static final String WAIT_RULES = "WaitRules";
 
   private CustomerViewMutants() {}
 
@@ -35,36 +35,27 @@ final class CustomerViewMutants {
             "customers: readers get a view whose instance is rejected",
             EXACT,
             Scenario.PARTLY_REJECTED_VIEW,
-            edit(
-                "internal/projection/rules/RejectionRules.java",
-                "if (!rejections.isEmpty())",
-                "if (false)")),
+            edit("RejectionRules", "if (!rejections.isEmpty())", "if (false)")),
         mutant(
             "customers: an erased entity is a gap for a new view",
             HONEST,
             Scenario.VIEWS_AFTER_ERASURE,
-            edit("internal/store/schema/DeletionRules.java", "request.isRemoval()", "false")),
+            edit("DeletionRules", "request.isRemoval()", "false")),
         mutant(
             "customers: an erasure succeeds although a view has skipped the last event",
             ERASED,
             Scenario.SKIPPED_LAST_EVENT,
-            edit("internal/ops/erasure/RemainingRows.java", "build.skips().count() == 0", "true")),
+            edit("RemainingRows", "build.skips().count() == 0", "true")),
         mutant(
             "customers: a table does not lack the events of a release without it",
             ERASED,
             Scenario.ERASURE_DURING_ROLLOUT,
-            edit(
-                "internal/projection/rules/CommitRules.java",
-                "transaction.tables().isEmpty()",
-                "true")),
+            edit("CommitRules", "transaction.tables().isEmpty()", "true")),
         mutant(
             "customers: a wait passes a skipped earlier event",
             OWN_WRITE,
             Scenario.WAITS_BEHIND_LOST_EVENTS,
-            edit(
-                "internal/projection/state/WaitGoal.java",
-                ".orElse(0L) <= upTo()",
-                ".orElse(0L) == upTo()")),
+            edit("WaitGoal", ".orElse(0L) <= upTo()", ".orElse(0L) == upTo()")),
         mutant(
             "customers: a wait passes earlier events in an accepted gap",
             OWN_WRITE,

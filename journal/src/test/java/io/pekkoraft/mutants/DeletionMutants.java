@@ -22,47 +22,44 @@ final class DeletionMutants {
             "a deletion asks no projection",
             WAIT,
             Scenario.HELD_EVENTS,
-            edit("internal/store/schema/DeletionRules.java", "kept = Optional.of(event);", "")),
+            edit("DeletionRules", "kept = Optional.of(event);", "")),
         mutant(
             "projections that were read before a deletion release it",
             WAIT,
             Scenario.HELD_EVENTS,
-            edit("internal/store/DeletionHolds.java", "deletion > knownTo ||", "")),
+            edit("DeletionHolds", "deletion > knownTo ||", "")),
         mutant(
             "a rebuild holds nothing back before its instances start",
             WAIT,
             Scenario.HELD_EVENTS,
             edit(
-                "internal/projection/state/ProjectionHolds.java",
+                "ProjectionHolds",
                 "RebuildRules.unreadParts(projection)",
                 "List.<io.pekkoraft.internal.store.Feed>of()")),
         mutant(
             "a rebuild forgets the tags whose instances have not started again",
             WAIT,
             Scenario.HELD_EVENTS,
-            edit(
-                "internal/projection/state/SourcePositions.java",
-                "!state.formerSources().isEmpty()",
-                "false")),
+            edit("SourcePositions", "!state.formerSources().isEmpty()", "false")),
         mutant(
             "a sweep leaves no trace for a projection that is behind",
             WAIT,
             Scenario.HELD_EVENTS,
-            edit("internal/store/schema/DeletionRules.java", "change.addAll(raisedMarks);", "")),
+            edit("DeletionRules", "change.addAll(raisedMarks);", "")),
         mutant(
             "a query shows the events that are held back",
             HIDDEN,
             Scenario.HELD_EVENTS,
-            edit("internal/store/schema/FeedScan.java", "|| mayHave(Keys.HOLD_MARKS)", "")),
+            edit("FeedScan", "|| mayHave(Keys.HOLD_MARKS)", "")),
         mutant(
             "a new leader forgets the events that are held back",
             DEADLINE,
             Scenario.SWEEPER,
-            edit("internal/store/writer/WriterSession.java", "handover.holdsEvents()", "false")),
+            edit("WriterSession", "handover.holdsEvents()", "false")),
         mutant(
             "the erasure of held events counts from their sweep",
             DEADLINE,
             Scenario.SWEEPER,
-            edit("internal/store/schema/DeletionRules.java", "micros / 1000", "0")));
+            edit("DeletionRules", "micros / 1000", "0")));
   }
 }

@@ -19,67 +19,63 @@ final class DisasterMutants {
 
   private DisasterMutants() {}
 
-  private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/recovery/" + type + ".java", text, replacement);
-  }
-
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
             "an open node ignores a forced promotion",
             ONE,
             Scenario.FORCED_FAILOVER,
-            in(
-                "archive/DurableWriteGate",
+            edit(
+                "DurableWriteGate",
                 "state() != State.OPEN || hasUsedArchive.getAsBoolean()",
                 "state() != State.OPEN")),
         mutant(
             "a promotion trusts the final segment of a cluster that was opened again",
             REPORT,
             Scenario.REOPENED_CLUSTER,
-            in("archive/ArchivedStops", ".filter(it -> !hasResumed(newest))", ""),
-            in(
-                "archive/ArchivedStops",
+            edit("ArchivedStops", ".filter(it -> !hasResumed(newest))", ""),
+            edit(
+                "ArchivedStops",
                 "&& decide(outcomeOf(end.stop()), recorded).equals(recorded)",
                 "")),
         mutant(
             "a forced promotion reports a time that is too late",
             REPORT,
             Scenario.FORCED_FAILOVER,
-            in(
-                "archive/ArchiveCut",
+            edit(
+                "ArchiveCut",
                 "Instant.ofEpochMilli(end.millis())",
                 "Instant.ofEpochMilli(end.millis() + 900)")),
         mutant(
             "a machine group is reported as of the end of its copy",
             REPORT,
             Scenario.BUSY_MACHINE_GROUP,
-            in("backup/MachineCopies", "Optional.of(began)", "Optional.of(ended)")),
+            edit("MachineCopies", "Optional.of(began)", "Optional.of(ended)")),
         mutant(
             "a planned promotion ignores the erasures of the former cluster",
             ERASURE,
             Scenario.FAILOVER_AFTER_ERASURE,
-            in("standby/Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
+            edit("Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
         mutant(
             "a restored machine group continues at the index of its snapshot",
             RISING,
             Scenario.RESTORE_INTO_OTHER_GROUPS,
-            in(
-                "backup/RestoredSnapshot",
+            edit(
+                "RestoredSnapshot",
                 "NewStart.afterBackup(highestSaved, saved.toEpochMilli(), now.toEpochMilli())",
                 "LogIndex.of(highestSaved + 1)")),
         mutant(
             "a restored cluster takes its offsets only from its own clock",
             RISING,
             Scenario.SUCCESSOR_WITH_SLOW_CLOCKS,
-            in(
-                "backup/StagedGroups",
+            edit(
+                "StagedGroups",
                 "store.write(WriterHandover.raiseCeiling(Math.max(atLeast, own)));",
                 "")),
         mutant(
             "ctl open --force leaves the promotion in the archive",
             SERVICE,
             Scenario.SECOND_FAILOVER,
-            in("archive/OrderlyStop", "stops.abandonPromotions();", "")));
+            edit("OrderlyStop", "stops.abandonPromotions();", "")));
   }
 }

@@ -17,32 +17,23 @@ final class DivergenceMutants {
             "an outvoted leader is not quarantined",
             RULE,
             Scenario.OUTVOTED_LEADER,
-            edit(
-                "internal/core/raft/feature/digest/LeaderDigests.java",
-                ".ifPresent(this::append);",
-                ";")),
+            edit("LeaderDigests", ".ifPresent(this::append);", ";")),
         mutant(
             "a quarantined peer leads",
             RULE,
             Scenario.NO_MAJORITY,
-            edit(
-                "internal/core/raft/feature/digest/QuarantineGuard.java",
-                "case LEAD -> !trust.mayLead();",
-                "case LEAD -> false;")),
+            edit("QuarantineGuard", "case LEAD -> !trust.mayLead();", "case LEAD -> false;")),
         mutant(
             "a quarantined peer answers reads",
             RULE,
             Scenario.OUTVOTED_LEADER,
-            edit(
-                "internal/core/raft/peer/StateTrust.java",
-                "return quarantine().isEmpty() &&",
-                "return true &&")),
+            edit("StateTrust", "return quarantine().isEmpty() &&", "return true &&")),
         mutant(
             "a peer does not preserve a state that differs",
             RULE,
             Scenario.NO_MAJORITY,
             edit(
-                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "QuarantineGuard",
                 "snapshots.takeSoon(index);",
                 "if (entry.kind() == LogEntry.Kind.STATE_REPAIR) {"
                     + " snapshots.takeSoon(index); }")),
@@ -50,64 +41,49 @@ final class DivergenceMutants {
             "a snapshot forgets the quarantine",
             RULE,
             Scenario.NO_MAJORITY,
-            edit(
-                "internal/core/raft/persistence/RuntimeStateFormat.java",
-                "quarantine = Optional.of(",
-                "Optional.of(")),
+            edit("RuntimeStateFormat", "quarantine = Optional.of(", "Optional.of(")),
         mutant(
             "a restarted peer overlooks the quarantine in its log",
             RULE,
             Scenario.UNSAVED_QUARANTINE,
             edit(
-                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "QuarantineGuard",
                 "state.log().forEach(LogEntry.Kind.DIVERGENCE, this::announce);",
                 "")),
         mutant(
             "the majority is quarantined too",
             RULE,
             Scenario.OUTVOTED_LEADER,
-            edit(
-                "internal/core/raft/feature/digest/StateDigestComparison.java",
-                "&& !isInMajority(peer, all, members);",
-                ";")),
+            edit("StateDigestComparison", "&& !isInMajority(peer, all, members);", ";")),
         mutant(
             "a repair leaves the states of the majority",
             RULE,
             Scenario.RIGHT_MINORITY,
-            edit(
-                "internal/core/raft/feature/digest/RepairSource.java",
-                "return source.equals(peer)",
-                "return true")),
+            edit("RepairSource", "return source.equals(peer)", "return true")),
         mutant(
             "a replaced state is not kept aside",
             RULE,
             Scenario.OUTVOTED_LEADER,
-            edit(
-                "internal/core/raft/peer/PeerSnapshots.java",
-                "if (trust.quarantine().isPresent()) {",
-                "if (false) {")),
+            edit("PeerSnapshots", "if (trust.quarantine().isPresent()) {", "if (false) {")),
         mutant(
             "a replay with another result is accepted",
             RULE,
             Scenario.CHANGED_HANDLER,
             edit(
-                "internal/core/raft/feature/digest/ReplayCheck.java",
+                "ReplayCheck",
                 "replayed.filter(saved.fingerprint()::differsFrom).isPresent()",
                 "false")),
         mutant(
             "a peer stores a replayed state that differs",
             RULE,
             Scenario.CHANGED_HANDLER,
-            edit(
-                "internal/core/raft/peer/PeerSnapshots.java",
-                "} else if (!trust.mayStore()) {",
-                "} else if (false) {")),
+            edit("PeerSnapshots", "} else if (!trust.mayStore()) {", "} else if (false) {")),
         mutant(
             "a peer whose replay differs overlooks a repair",
             RULE,
             Scenario.ONE_CHANGED_HANDLER,
             edit(
-                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "QuarantineGuard",
                 "trust.hasFailedReplay() ? hasCommittedRepair()",
                 "trust.hasFailedReplay() ? false")),
         mutant(
@@ -115,16 +91,13 @@ final class DivergenceMutants {
             RULE,
             Scenario.ONE_CHANGED_HANDLER,
             edit(
-                "internal/core/raft/feature/digest/QuarantineGuard.java",
+                "QuarantineGuard",
                 "trust.hasFailedReplay() ? hasCommittedRepair()",
                 "trust.hasFailedReplay() ? true")),
         mutant(
             "an outvoted peer can be removed",
             RULE,
             Scenario.OUTVOTED_LEADER,
-            edit(
-                "internal/core/raft/leader/LeaderMembership.java",
-                ".forEach(this::requireDispensable);",
-                ";")));
+            edit("LeaderMembership", ".forEach(this::requireDispensable);", ";")));
   }
 }

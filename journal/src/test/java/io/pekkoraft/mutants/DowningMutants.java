@@ -21,133 +21,90 @@ final class DowningMutants {
             "downing: a node only logs that it downs itself",
             ONE_SIDE,
             Scenario.FAILOVER,
-            edit(
-                "internal/cluster/downing/ClusterEnvironment.java",
-                "cluster.down(cluster.self());",
-                "")),
+            edit("ClusterEnvironment", "cluster.down(cluster.self());", "")),
         mutant(
             "downing: a member stays without a lease",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/downing/rules/DowningNode.java",
-                "lease.remainingNanos(now) == 0",
-                "false")),
+            edit("DowningNode", "lease.remainingNanos(now) == 0", "false")),
         mutant(
             "downing: a member is downed as soon as it is evicted",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/downing/rules/DowningNode.java",
-                "return hasEnded(member, now) ||",
-                "return isEvicted(member) ||")),
+            edit("DowningNode", "return hasEnded(member, now) ||", "return isEvicted(member) ||")),
         mutant(
             "downing: refused connections are trusted by default",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
             edit(
-                "internal/cluster/placement/cluster/DowningSettings.java",
+                "DowningSettings",
                 "config.getBoolean(\"pekko-raft.downing.trust-refused-connections\")",
                 "true")),
         mutant(
             "downing: a downed member is removed before it has stopped",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/downing/rules/RemovalPermit.java", "uids.contains(uid)", "true")),
+            edit("RemovalPermit", "uids.contains(uid)", "true")),
         mutant(
             "downing: a second process at an address proves the end of the first",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/downing/rules/RemovalPermit.java",
-                "(trustsAddresses && isSuperseded)",
-                "isSuperseded")),
+            edit("RemovalPermit", "(trustsAddresses && isSuperseded)", "isSuperseded")),
         mutant(
             "downing: nodes without a disk bootstrap a second cluster",
             ONE_SIDE,
             Scenario.JOINING_RULES,
-            edit(
-                "internal/cluster/placement/cluster/ClusterJoiner.java",
-                "!tables.isEmpty()",
-                "true")),
+            edit("ClusterJoiner", "!tables.isEmpty()", "true")),
         mutant(
             "downing: one voter grants a member's lease",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/downing/rules/LeaseQuorum.java",
-                "(values.length - 1) / 2",
-                "values.length - 1")),
+            edit("LeaseQuorum", "(values.length - 1) / 2", "values.length - 1")),
         mutant(
             "downing: a voter ignores the drift of a member's clock",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/placement/cluster/DowningSettings.java",
-                "* (1 + maxClockDrift) / (1 - maxClockDrift)",
-                "")),
+            edit("DowningSettings", "* (1 + maxClockDrift) / (1 - maxClockDrift)", "")),
         mutant(
             "downing: an exiting member is removed before its lease ends",
             ONE_SIDE,
             Scenario.FAILED_MEMBER,
-            edit(
-                "internal/cluster/downing/rules/DowningNode.java",
-                "next.put(member.node(), true);",
-                "")),
+            edit("DowningNode", "next.put(member.node(), true);", "")),
         mutant(
             "downing: a voter does not wait for a member without a first lease",
             ONE_SIDE,
             Scenario.NO_FIRST_LEASE,
-            edit(
-                "internal/cluster/downing/rules/LeaseGrantor.java",
-                "settings.maxLeaseNanos() + settings.lease().toNanos()",
-                "0")),
+            edit("LeaseGrantor", "settings.maxLeaseNanos() + settings.lease().toNanos()", "0")),
         mutant(
             "downing: a restarted voter forgets the leases of members",
             ONE_SIDE,
             Scenario.LEASE_RULES,
-            edit(
-                "internal/cluster/downing/rules/LeaseGrantor.java",
-                "&& now >= unknownGrantsExpireAt",
-                "")),
+            edit("LeaseGrantor", "&& now >= unknownGrantsExpireAt", "")),
         mutant(
             "downing: a voter renews the lease of an evicted member",
             ONE_SIDE,
             Scenario.LEASE_RULES,
-            edit(
-                "internal/cluster/downing/rules/LeaseGrantor.java",
-                "if (!evicted.contains(uid))",
-                "if (true)")),
+            edit("LeaseGrantor", "if (!evicted.contains(uid))", "if (true)")),
         mutant(
             "downing: a member's lease ignores a move of a voter",
             ONE_SIDE,
             Scenario.LEASE_RULES,
-            edit(
-                "internal/cluster/downing/rules/LeaseQuorum.java",
-                "votersOf(moved)",
-                "votersOf(table)")),
+            edit("LeaseQuorum", "votersOf(moved)", "votersOf(table)")),
         mutant(
             "downing: a member's lease counts from the grant's arrival",
             ONE_SIDE,
             Scenario.LEASE_RULES,
-            edit(
-                "internal/cluster/downing/rules/MemberLease.java",
-                "last.sentAt() + last.leaseNanos()",
-                "now + last.leaseNanos()")),
+            edit("MemberLease", "last.sentAt() + last.leaseNanos()", "now + last.leaseNanos()")),
         mutant(
             "downing: a member downs itself after a pause of all",
             NO_HARM,
             Scenario.HARMLESS_FAULTS,
-            edit("internal/cluster/downing/rules/DowningNode.java", "lease.onResumed(now);", "")),
+            edit("DowningNode", "lease.onResumed(now);", "")),
         mutant(
                 "downing: a slow member gets no longer lease",
                 NO_HARM,
                 Scenario.HARMLESS_FAULTS,
-                edit(
-                    "internal/cluster/downing/rules/MemberLease.java",
-                    "GAPS_PER_LEASE = 4",
-                    "GAPS_PER_LEASE = 0"))
+                edit("MemberLease", "GAPS_PER_LEASE = 4", "GAPS_PER_LEASE = 0"))
             .withFirstSeed(8));
   }
 }

@@ -21,21 +21,21 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 "request.lastIndex().min(peer.persistence().durableIndex())",
                 "request.lastIndex()")),
         mutant(
                 "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
                 Scenario.CHAOS,
-                edit("internal/core/raft/role/Follower.java", "|| !isTermAndPromiseDurable()", ""))
+                edit("Follower", "|| !isTermAndPromiseDurable()", ""))
             .withFirstSeed(511),
         mutant(
             "the outbox releases messages before the writes that they depend on are durable",
             "thesis §10.2.1",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/peer/Outbox.java",
+                "Outbox",
                 "return message != null && persistence.isDurable(message.eventNumber());",
                 "return message != null;")),
         mutant(
@@ -43,7 +43,7 @@ final class DurabilityMutants {
                 "§5.3",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/persistence/StagedEvents.java",
+                    "StagedEvents",
                     "events.add(staged.event());",
                     "if (!(staged.event() instanceof PeerEvent.LogTruncated)) {"
                         + " events.add(staged.event()); }"))
@@ -53,7 +53,7 @@ final class DurabilityMutants {
                 "§5.3",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/persistence/RecoveredState.java",
+                    "RecoveredState",
                     "replayedEntries = replayedEntries.slice(0, (int) keptCount);",
                     ""))
             .withFirstSeed(7),
@@ -62,7 +62,7 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Scenario.PAUSED_LEADER,
             edit(
-                "internal/core/raft/role/Leader.java",
+                "Leader",
                 "replicator.stageNewEntries(); abandonRequests();",
                 "abandonRequests();")));
   }
@@ -74,30 +74,24 @@ final class DurabilityMutants {
                 "§8",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/peer/PeerContext.java",
+                    "PeerContext",
                     "private long lastNumber;",
                     "public io.pekkoraft.internal.core.raft.leader.PendingReplies pending; private"
                         + " long lastNumber;"),
                 edit(
-                    "internal/core/raft/leader/PendingReplies.java",
+                    "PendingReplies",
                     "final class PendingReplies",
                     "public final class PendingReplies"),
+                edit("PendingReplies", "void applied(", "public void applied("),
                 edit(
-                    "internal/core/raft/leader/PendingReplies.java",
-                    "void applied(",
-                    "public void applied("),
-                edit(
-                    "internal/core/raft/leader/LeaderCommands.java",
+                    "LeaderCommands",
                     "this.pending = new PendingReplies(context.settings().proposals());",
                     "if (context.pending == null) {"
                         + " context.pending = new PendingReplies(context.settings().proposals()); }"
                         + " this.pending = context.pending;"),
+                edit("Leader", "stageNewEntries(); abandonRequests();", "stageNewEntries();"),
                 edit(
-                    "internal/core/raft/role/Leader.java",
-                    "stageNewEntries(); abandonRequests();",
-                    "stageNewEntries();"),
-                edit(
-                    "internal/core/raft/role/Role.java",
+                    "Role",
                     "features.onApplied(index, entry, outcome);",
                     "features.onApplied(index, entry, outcome); if (context.pending != null) {"
                         + " context.pending.applied(index, outcome); }"))
@@ -106,14 +100,14 @@ final class DurabilityMutants {
                 "a former leader applies its own command in place of the committed one",
                 "§5.4.3",
                 Scenario.CHAOS,
-                edit("internal/core/raft/leader/LeaderCommands.java", "decoded.clear();", ""))
+                edit("LeaderCommands", "decoded.clear();", ""))
             .withFirstSeed(3),
         mutant(
                 "an unknown outcome is reported as a refusal",
                 "§8",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/leader/LeaderCommands.java",
+                    "LeaderCommands",
                     "new OutcomeUnknown( state.id() + \" no longer leads term \" + term"
                         + " + \". The command may still take effect.\")",
                     "new RaftException.NotLeader(Optional.empty())"))
@@ -122,10 +116,7 @@ final class DurabilityMutants {
                 "clients of a leader that steps down get no reply",
                 "§8",
                 Scenario.CHAOS,
-                edit(
-                    "internal/core/raft/role/Leader.java",
-                    "stageNewEntries(); abandonRequests();",
-                    "stageNewEntries();"))
+                edit("Leader", "stageNewEntries(); abandonRequests();", "stageNewEntries();"))
             .withFirstSeed(4));
   }
 }

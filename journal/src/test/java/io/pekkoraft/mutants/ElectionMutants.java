@@ -21,12 +21,12 @@ final class ElectionMutants {
                 "§5.2",
                 Scenario.SHORT_TIMEOUTS,
                 edit(
-                    "internal/core/raft/role/RoleTransitions.java",
+                    "RoleTransitions",
                     "new Follower(peer, this, leader);",
                     "new Follower(current == null ? peer : peer.state().forgetVote(peer), this,"
                         + " leader);"),
                 edit(
-                    "internal/core/raft/peer/PeerState.java",
+                    "PeerState",
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
                         + "java.util.Optional.empty()); return peer; } public Term term() {"))
@@ -36,7 +36,7 @@ final class ElectionMutants {
             "§5.2",
             Scenario.SHORT_TIMEOUTS,
             edit(
-                "internal/core/raft/rules/election/TermAndVote.java",
+                "TermAndVote",
                 "return votedFor.isEmpty() || votedFor.get().equals(candidate);",
                 "return true;")),
         mutant(
@@ -44,7 +44,7 @@ final class ElectionMutants {
                 "§5.4.1",
                 Scenario.LONG_LOG,
                 edit(
-                    "admin/LogPosition.java",
+                    "LogPosition",
                     "return term.equals(other.term) ?"
                         + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                     "return true;"))
@@ -54,7 +54,7 @@ final class ElectionMutants {
             "§5.4.1",
             Scenario.LONG_LOG,
             edit(
-                "admin/LogPosition.java",
+                "LogPosition",
                 "return term.equals(other.term) ?"
                     + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                 "return index.isAtLeast(other.index);")),
@@ -63,7 +63,7 @@ final class ElectionMutants {
                 "§5.4.1",
                 Scenario.CHAOS,
                 edit(
-                    "admin/LogPosition.java",
+                    "LogPosition",
                     "return term.equals(other.term) ?"
                         + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                     "return !other.term.isNewerThan(term);"))
@@ -72,16 +72,13 @@ final class ElectionMutants {
             "a candidate counts duplicate votes of the same voter",
             "§5.2",
             Scenario.MINORITY,
+            edit("VoteTally", "granted.add(voter);", "count++;"),
             edit(
-                "internal/core/raft/rules/election/VoteTally.java",
-                "granted.add(voter);",
-                "count++;"),
-            edit(
-                "internal/core/raft/rules/election/VoteTally.java",
+                "VoteTally",
                 "return configuration.isQuorum(granted);",
                 "return count > configuration.voters().size() / 2;"),
             edit(
-                "internal/core/raft/rules/election/VoteTally.java",
+                "VoteTally",
                 "private final Configuration",
                 "private int count; private final Configuration")),
         mutant(
@@ -89,7 +86,7 @@ final class ElectionMutants {
             "§5.2",
             Scenario.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/core/raft/role/Candidate.java",
+                "Candidate",
                 "return reply.granted() ? count(reply.from()) : this;",
                 "return count(reply.from());")),
         mutant(
@@ -97,23 +94,20 @@ final class ElectionMutants {
             "§5.2",
             Scenario.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/core/raft/role/Role.java",
+                "Role",
                 "|| message instanceof PreVoteReply",
                 "|| message instanceof PreVoteReply || message instanceof PeerMessage.VoteReply")),
         mutant(
             "a quorum is one peer too small",
             "§5",
             Scenario.CHAOS,
-            edit(
-                "admin/Configuration.java",
-                "return peers.size() / 2 + 1;",
-                "return peers.size() / 2;")),
+            edit("Configuration", "return peers.size() / 2 + 1;", "return peers.size() / 2;")),
         mutant(
             "a vote is sent before it is durable",
             "§5.2",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/role/Role.java",
+                "Role",
                 "outbox.sendWhenDurable(request.from(), reply);",
                 "outbox.sendNow(request.from(), reply);")),
         mutant(
@@ -121,17 +115,14 @@ final class ElectionMutants {
             "§5.2",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/role/Candidate.java",
+                "Candidate",
                 "outbox.sendWhenDurable(other, request)",
                 "outbox.sendNow(other, request)")),
         mutant(
                 "a peer forgets its vote when it restarts",
                 "§5.2",
                 Scenario.OVERLAPPING_ELECTIONS,
-                edit(
-                    "internal/core/raft/persistence/RecoveredState.java",
-                    "votedFor = Optional.of(vote.candidate());",
-                    ""))
+                edit("RecoveredState", "votedFor = Optional.of(vote.candidate());", ""))
             .withFirstSeed(11));
   }
 
@@ -141,21 +132,18 @@ final class ElectionMutants {
             "a follower ignores that its leader's process has stopped",
             "own: an election begins soon after the leader's process has stopped",
             Scenario.RESTARTED_LEADER,
-            edit(
-                "internal/core/raft/feature/failover/LeaderWatch.java",
-                "handlers.add(PeerDown.class, this::onPeerDown);",
-                "")),
+            edit("LeaderWatch", "handlers.add(PeerDown.class, this::onPeerDown);", "")),
         mutant(
             "a newer term without a vote is not persisted",
             "§5.1",
             Scenario.OLD_TERM,
-            edit("internal/core/raft/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
+            edit("PeerState", "stage(new TermStarted(newer));", "")),
         mutant(
                 "only a follower accepts a newer term",
                 "§5.1",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/role/Role.java",
+                    "Role",
                     "if (message.term().isNewerThan(state.term())) {",
                     "if (message.term().isNewerThan(state.term())"
                         + " && name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {"))
@@ -165,7 +153,7 @@ final class ElectionMutants {
                 "§5.1",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/role/Role.java",
+                    "Role",
                     "|| message instanceof PreVoteReply",
                     "|| message instanceof PreVoteReply || message instanceof"
                         + " PeerMessage.AppendEntries"))
@@ -174,21 +162,18 @@ final class ElectionMutants {
             "a peer becomes a candidate without a pre-vote",
             "thesis §9.6",
             Scenario.ISOLATED_FOLLOWER,
-            edit(
-                "internal/core/raft/role/PreCandidate.java",
-                "return count(state.id());",
-                "return become.candidate(false);")),
+            edit("PreCandidate", "return count(state.id());", "return become.candidate(false);")),
         mutant(
             "a pre-vote is granted while there is a leader",
             "thesis §4.2.3",
             Scenario.ONE_WAY_LINK,
-            edit("internal/core/raft/role/Role.java", "!wouldDisrupt &&", "")),
+            edit("Role", "!wouldDisrupt &&", "")),
         mutant(
             "a heartbeat does not restart the election timer",
             "§5.2",
             Scenario.WITHOUT_FAULTS,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 "peer.leaderContact().heard(from); electionTimer.restart();",
                 "peer.leaderContact().heard(from);")),
         mutant(
@@ -196,7 +181,7 @@ final class ElectionMutants {
                 "§8",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/role/Leader.java",
+                    "Leader",
                     "scheduleHeartbeat();"
                         + " replicator.append(features.firstEntry(LogEntry.noOp(term)));",
                     "scheduleHeartbeat();"))

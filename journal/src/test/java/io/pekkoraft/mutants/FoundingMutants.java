@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  */
 final class FoundingMutants {
   private static final String ONE_CLUSTER = "own: the nodes never form two Pekko Clusters";
-  private static final String FOUNDER = "internal/cluster/placement/cluster/ClusterFounder.java";
+  private static final String FOUNDER = "ClusterFounder";
 
   private FoundingMutants() {}
 
@@ -31,9 +31,6 @@ final class FoundingMutants {
             "a member uses the store before the table records it",
             ONE_CLUSTER,
             Scenario.NEW_MEMBER,
-            edit(
-                "internal/cluster/placement/node/PlacementActor.java",
-                "joiner.isKnownToFounders(nodes, current)",
-                "true")));
+            edit("PlacementActor", "joiner.isKnownToFounders(nodes, current)", "true")));
   }
 }

@@ -12,10 +12,10 @@ import java.util.stream.Stream;
  */
 final class HistoryMutants {
   private static final String RULE = "own: a release does not change an acknowledged result";
-  private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";
+  private static final String APPLIER = "Applier";
 
   private static final String ROLLBACK = "own: only finalizing an upgrade prevents its rollback";
-  private static final String FORMAT = "internal/core/raft/feature/format/LeaderFormat.java";
+  private static final String FORMAT = "LeaderFormat";
 
   private HistoryMutants() {}
 
@@ -49,17 +49,14 @@ final class HistoryMutants {
             RULE,
             Scenario.TIMER_SERIALIZER_ADDED,
             edit(
-                "internal/core/raft/rules/apply/TimerChanges.java",
+                "TimerChanges",
                 "before.hasLegacyRules() && e.isDeterministic() && canUndo.getAsBoolean()",
                 "before != RuntimeState.INITIAL")),
         mutant(
             "history: the size of cached replies expires sessions",
             RULE,
             Scenario.LARGE_REPLIES,
-            edit(
-                "internal/core/raft/rules/session/SessionTable.java",
-                "if (!hasLegacyRules) {",
-                "if (hasLegacyRules) {")),
+            edit("SessionTable", "if (!hasLegacyRules) {", "if (hasLegacyRules) {")),
         mutant(
             "history: a notification that 0.3.0 has refused takes effect",
             RULE,
@@ -84,25 +81,16 @@ final class HistoryMutants {
             "history: a peer that cannot replay its log requests no snapshot",
             RULE,
             Scenario.RELEASE_SKIPPED,
-            edit(
-                "internal/core/raft/feature/version/VersionMismatch.java",
-                "state.requireSnapshot();",
-                "")),
+            edit("VersionMismatch", "state.requireSnapshot();", "")),
         mutant(
             "history: a leader accepts commands under a version that it has dropped",
             RULE,
             Scenario.VERSION_IN_EFFECT_DROPPED,
-            edit(
-                "internal/core/raft/feature/version/LeaderVersion.java",
-                "awaitsFounders() || hasDroppedRequired()",
-                "awaitsFounders()")),
+            edit("LeaderVersion", "awaitsFounders() || hasDroppedRequired()", "awaitsFounders()")),
         mutant(
             "history: a leader fires timers under a version that it has dropped",
             RULE,
             Scenario.VERSION_IN_EFFECT_DROPPED,
-            edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
-                "|| applier.isVersionInEffectDropped()",
-                "")));
+            edit("LeaderTimers", "|| applier.isVersionInEffectDropped()", "")));
   }
 }

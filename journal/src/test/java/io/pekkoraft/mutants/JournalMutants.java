@@ -17,8 +17,8 @@ final class JournalMutants {
   private static final String HOLE = "own: no write builds on a lost one";
   private static final String CUT = "own: a backup shows one instant";
   private static final String SOUND = "own: a restored group has exactly the data of its backup";
-  private static final String SOURCE = "internal/recovery/backup/EventGroupFiles.java";
-  private static final String STAGED = "internal/recovery/backup/StagedGroups.java";
+  private static final String SOURCE = "EventGroupFiles";
+  private static final String STAGED = "StagedGroups";
 
   private JournalMutants() {}
 
@@ -28,13 +28,13 @@ final class JournalMutants {
             "the writer confirms a read although it is deposed",
             ANSWER,
             Scenario.WRITER,
-            edit("internal/store/writer/WriterSession.java", "fence.epoch() != epoch", "false")),
+            edit("WriterSession", "fence.epoch() != epoch", "false")),
         mutant(
             "the writer repeats a write whose outcome is unknown",
             ANSWER,
             Scenario.WRITER,
             edit(
-                "internal/store/writer/WriterSession.java",
+                "WriterSession",
                 "failure instanceof NotLeader ||",
                 "failure instanceof RaftException ||")),
         mutant(
@@ -42,7 +42,7 @@ final class JournalMutants {
             ANSWER,
             Scenario.WRITER,
             edit(
-                "internal/store/writer/BatchPipeline.java",
+                "BatchPipeline",
                 "fence.contains(epoch, sent.getFirst().number())",
                 "fence.lastBatch() >= sent.getFirst().number()")),
         mutant(
@@ -50,99 +50,75 @@ final class JournalMutants {
             ANSWER,
             Scenario.WRITER,
             edit(
-                "internal/store/writer/BatchPipeline.java",
+                "BatchPipeline",
                 "unsent.getLast().writes.add(write);",
                 "unsent.getFirst().writes.add(write);")),
         mutant(
             "a feed skips the entry that did not fit into a page",
             FEED,
             Scenario.FEEDS,
-            edit(
-                "internal/store/schema/FeedScan.java",
-                "readTo = entry.offset() - 1;",
-                "readTo = entry.offset();")),
+            edit("FeedScan", "readTo = entry.offset() - 1;", "readTo = entry.offset();")),
         mutant(
             "a feed skips the rest of a long index",
             FEED,
             Scenario.FEEDS,
             edit(
-                "internal/store/schema/FeedScan.java",
+                "FeedScan",
                 "readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);",
                 "references.pollLastEntry();")),
         mutant(
             "a feed shows deleted events until they are swept",
             DELETION,
             Scenario.FEEDS,
-            edit(
-                "internal/store/schema/FeedScan.java",
-                "reference.number() <= headOf(reference).deletedTo()",
-                "false")),
+            edit("FeedScan", "reference.number() <= headOf(reference).deletedTo()", "false")),
         mutant(
             "a feed accepts a position of another history",
             FEED,
             Scenario.FEEDS,
-            edit(
-                "internal/store/schema/FeedScan.java",
-                "OffsetGaps.contain(handle, seen)",
-                "false")),
+            edit("FeedScan", "OffsetGaps.contain(handle, seen)", "false")),
         mutant(
             "a deletion leaves the event at which its batch was full",
             DELETION,
             Scenario.REQUESTS,
-            edit(
-                "internal/store/schema/DeletionRules.java",
-                "Keys.numberOf(key) - 1",
-                "Keys.numberOf(key)")),
+            edit("DeletionRules", "Keys.numberOf(key) - 1", "Keys.numberOf(key)")),
         mutant(
             "a deletion ignores the expected sequence number",
             DELETION,
             Scenario.REQUESTS,
-            edit(
-                "internal/store/schema/DeletionRules.java",
-                "head.requireHighest(id, request.expectedSequenceNr());",
-                "")),
+            edit("DeletionRules", "head.requireHighest(id, request.expectedSequenceNr());", "")),
         mutant(
             "a deletion leaves no mark for the next writer",
             DELETION,
             Scenario.WRITER,
-            edit(
-                "internal/store/schema/DeletionRules.java",
-                "change.put(keys.sweepMark(), new byte[0]);",
-                "")),
+            edit("DeletionRules", "change.put(keys.sweepMark(), new byte[0]);", "")),
         mutant(
             "an event is stored behind a hole",
             HOLE,
             Scenario.REQUESTS,
             edit(
-                "internal/store/schema/EntityHead.java",
+                "EntityHead",
                 "SequenceConflict.requireReached(persistenceId, highest, expected);",
                 "")),
         mutant(
             "a snapshot is stored behind a hole",
             HOLE,
             Scenario.REQUESTS,
-            edit("internal/store/schema/SnapshotRules.java", "request.requiredSequenceNr()", "0")),
+            edit("SnapshotRules", "request.requiredSequenceNr()", "0")),
         mutant(
             "a durable state is stored behind a hole",
             HOLE,
             Scenario.REQUESTS,
-            edit("internal/store/schema/DurableStateRules.java", "state.revision() == 1", "true")),
+            edit("DurableStateRules", "state.revision() == 1", "true")),
         mutant(
             "the writer serves from a store that is ahead of the log",
             ANSWER,
             Scenario.WRITER,
-            edit(
-                "internal/store/writer/WriterActor.java",
-                "read.stored() > read.fence().lastBatch()",
-                "false")),
+            edit("WriterActor", "read.stored() > read.fence().lastBatch()", "false")),
         mutant(
             "the writer takes the batches of its successor for damage",
             ANSWER,
             Scenario.WRITER,
-            edit(
-                "internal/store/writer/WriterActor.java",
-                "compared.latest().lastBatch() < compared.stored()",
-                "true")),
+            edit("WriterActor", "compared.latest().lastBatch() < compared.stored()", "true")),
         mutant(
             "a backup takes a file with a flipped bit",
             SOUND,
@@ -158,7 +134,7 @@ final class JournalMutants {
             SOUND,
             Scenario.RESTORED_FILES,
             edit(
-                "internal/recovery/backup/BackupDirectory.java",
+                "BackupDirectory",
                 "pieces.accept(piece); } open.requireMatch();",
                 "pieces.accept(piece); }")),
         mutant(
@@ -178,23 +154,17 @@ final class JournalMutants {
             "a backup trusts the pause of the writers",
             CUT,
             Scenario.BACKUP_CUT,
-            edit(
-                "internal/recovery/backup/ConsistentCut.java",
-                "latest.get(group).lastBatch() != handles.get(group)",
-                "false")),
+            edit("ConsistentCut", "latest.get(group).lastBatch() != handles.get(group)", "false")),
         mutant(
             "a backup checks a view before all views exist",
             CUT,
             Scenario.BACKUP_CUT,
             edit(
-                "internal/recovery/backup/ConsistentCut.java",
+                "ConsistentCut",
                 "return forAll(groups, hold, \"did not pause\")",
                 "var early = new java.util.ArrayList<CompletionStage<Fence>>(); return"
                     + " forAll(groups, g -> hold.apply(g).whenComplete((v, f) ->"
                     + " early.add(read.apply(g))), \"\")"),
-            edit(
-                "internal/recovery/backup/ConsistentCut.java",
-                "forAll(groups, read,",
-                "forAll(groups, early::get,")));
+            edit("ConsistentCut", "forAll(groups, read,", "forAll(groups, early::get,")));
   }
 }

@@ -19,7 +19,7 @@ final class LeadershipMutants {
             "thesis §6.2",
             Scenario.LEADER_WITHOUT_REPLIES,
             edit(
-                "internal/core/raft/role/Leader.java",
+                "Leader",
                 "if (hasLostQuorum()) { return become.follower(); }",
                 "hasLostQuorum();")),
         mutant(
@@ -27,23 +27,20 @@ final class LeadershipMutants {
             "own: a stalled disk causes no outage",
             Scenario.STALLED_DISK,
             edit(
-                "internal/core/raft/feature/disk/DiskStallDetector.java",
+                "DiskStallDetector",
                 "(action == Action.CAMPAIGN || action == Action.LEAD)",
                 "action == Action.CAMPAIGN"),
             edit(
-                "internal/core/raft/feature/disk/StalledLeaderTransfer.java",
+                "StalledLeaderTransfer",
                 "transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);",
                 "")),
         mutant(
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
             Scenario.STALLED_DISK,
+            edit("DiskStallDetector", "return isStalled &&", "return false &&"),
             edit(
-                "internal/core/raft/feature/disk/DiskStallDetector.java",
-                "return isStalled &&",
-                "return false &&"),
-            edit(
-                "internal/core/raft/feature/disk/StalledLeaderTransfer.java",
+                "StalledLeaderTransfer",
                 "private void onCheckDisk(",
                 "public boolean forbids(Action action) { return action == Action.LEAD &&"
                     + " detector.isStalled(); } private void onCheckDisk(")),
@@ -52,7 +49,7 @@ final class LeadershipMutants {
             "thesis §3.10",
             Scenario.FAILED_TRANSFER,
             edit(
-                "internal/core/raft/leader/LeadershipTransfer.java",
+                "LeadershipTransfer",
                 "currentTransfer = Optional.empty(); pending.timedOut(limit);",
                 "")),
         mutant(
@@ -60,7 +57,7 @@ final class LeadershipMutants {
             "thesis §3.10",
             Scenario.TRANSFER,
             edit(
-                "internal/core/raft/leader/LeadershipTransfer.java",
+                "LeadershipTransfer",
                 "&& replicator.followers().match(successor).equals(lastIndex)",
                 "")),
         mutant(
@@ -68,7 +65,7 @@ final class LeadershipMutants {
             "own: a transfer fails no command",
             Scenario.REPLIES_BEFORE_TRANSFER,
             edit(
-                "internal/core/raft/leader/LeadershipTransfer.java",
+                "LeadershipTransfer",
                 "&& (applier.lastApplied().equals(lastIndex) "
                     + "|| applyRetry.failedEntry().isPresent())",
                 "")),
@@ -78,7 +75,7 @@ final class LeadershipMutants {
             "own: priorities never leave a group without a leader",
             Scenario.PREFERRED_LEADER_ISOLATED,
             edit(
-                "internal/core/common/settings/ElectionTimeout.java",
+                "ElectionTimeout",
                 "return wait.compareTo(max) < 0 ? wait : max;",
                 "return wait.multipliedBy(100);")));
   }

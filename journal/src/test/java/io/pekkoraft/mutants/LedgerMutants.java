@@ -17,8 +17,8 @@ final class LedgerMutants {
   private static final String HONEST = "own: a view is called incomplete only with a cause";
   private static final String CURRENT =
       "own: a read that has waited sees its write, and a lag of 0 means caught up";
-  private static final String HOLDS = "internal/store/DeletionHolds.java";
-  private static final String GAPS = "internal/projection/view/GapDetector.java";
+  private static final String HOLDS = "DeletionHolds";
+  private static final String GAPS = "GapDetector";
 
   private LedgerMutants() {}
 
@@ -33,10 +33,7 @@ final class LedgerMutants {
                 "ledger: a deletion does not wait for a rebuild",
                 EXACT,
                 Scenario.LEDGERS,
-                edit(
-                    "internal/projection/state/ProjectionHolds.java",
-                    "projection.live()",
-                    "List.of(projection)"))
+                edit("ProjectionHolds", "projection.live()", "List.of(projection)"))
             .withFirstSeed(3),
         mutant(
             "ledger: a deletion waits for ever for a paused projection",
@@ -47,10 +44,7 @@ final class LedgerMutants {
             "ledger: a projection passes a gap without a record",
             EXACT,
             Scenario.LONG_PAUSE,
-            edit(
-                "internal/projection/runtime/EnvelopeTracker.java",
-                "recordGap.apply(start)",
-                "sources.recorded()"),
+            edit("EnvelopeTracker", "recordGap.apply(start)", "sources.recorded()"),
             edit(
                 GAPS, "isBehind ? record(instance.key(), 0)", "false ? record(instance.key(), 0)")),
         mutant(
@@ -65,33 +59,26 @@ final class LedgerMutants {
             "ledger: an ordinary query gets the events that are held back",
             "own: an entity and an ordinary query never see a deleted event",
             Scenario.LEDGERS,
-            edit(
-                "internal/store/schema/FeedScan.java",
-                "!request.isForProjection() && isDeleted(reference)",
-                "false")),
+            edit("FeedScan", "!request.isForProjection() && isDeleted(reference)", "false")),
         mutant(
             "ledger: a new owner of slices repeats what the former one has saved",
             EXACT,
             Scenario.LEDGERS,
-            edit("internal/store/plugin/query/OwnSlices.java", "share.after());", "0);")),
+            edit("OwnSlices", "share.after());", "0);")),
         mutant(
             "ledger: an older release overwrites the row of a newer one",
             "own: an older release drops nothing that a newer one has written",
             Scenario.SECOND_RELEASE,
-            edit(
-                "internal/projection/rules/CommitRules.java", "highestVersion > version", "false")),
+            edit("CommitRules", "highestVersion > version", "false")),
         mutant(
             "ledger: a wait ends while the view is behind",
             CURRENT,
             Scenario.LEDGERS,
-            edit(
-                "internal/projection/state/WaitGoal.java",
-                "it.processedTo() < Source",
-                "false && 0 < Source")),
+            edit("WaitGoal", "it.processedTo() < Source", "false && 0 < Source")),
         mutant(
             "ledger: a lag is 0 while events wait",
             CURRENT,
             Scenario.LEDGERS,
-            edit("internal/projection/view/OffsetInspector.java", "backlog.isEmpty()", "true")));
+            edit("OffsetInspector", "backlog.isEmpty()", "true")));
   }
 }

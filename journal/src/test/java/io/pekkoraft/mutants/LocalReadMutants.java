@@ -14,11 +14,11 @@ final class LocalReadMutants {
   private static final String FAILURES = "own: only linearizable reads can make a handler fail";
   private static final String PROGRESS = "own: each instance of a projection makes progress";
   private static final String COST = "own: a waiting reader causes no needless message";
-  private static final String RULE = "internal/projection/rules/LocalReadRule.java";
-  private static final String COMMITS = "internal/projection/rules/CommitRules.java";
-  private static final String WRITER = "internal/projection/view/ViewWriter.java";
-  private static final String SOURCE = "internal/projection/view/RowSource.java";
-  private static final String READS = "internal/store/client/LocalReplicaReads.java";
+  private static final String RULE = "LocalReadRule";
+  private static final String COMMITS = "CommitRules";
+  private static final String WRITER = "ViewWriter";
+  private static final String SOURCE = "view.RowSource";
+  private static final String READS = "LocalReplicaReads";
 
   private LocalReadMutants() {}
 
@@ -34,7 +34,7 @@ final class LocalReadMutants {
             SERIAL,
             Scenario.LOCAL_READS,
             edit(
-                "internal/projection/rules/ProjectionReadRules.java",
+                "ProjectionReadRules",
                 "LocalReadRule.answer(request.rows(), request.lastCommit(), build.store())",
                 "Optional.of(readRows(request.rows()))")),
         mutant(
@@ -93,7 +93,7 @@ final class LocalReadMutants {
             COST,
             Scenario.LOCAL_READS,
             edit(
-                "internal/projection/state/ProjectionRequests.java",
+                "ProjectionRequests",
                 "return rows.inBuild(); } @Override public boolean mayBeStale() { return"
                     + " true;",
                 "return rows.inBuild(); } @Override public boolean mayBeStale() { return"
@@ -102,10 +102,7 @@ final class LocalReadMutants {
             "waiting readers: each read makes the deferred follower write",
             COST,
             Scenario.WAITING_READERS,
-            edit(
-                "internal/core/raft/leader/HeartbeatSender.java",
-                "asked.removeIf(quorumFirst::isDeferred);",
-                "")),
+            edit("HeartbeatSender", "asked.removeIf(quorumFirst::isDeferred);", "")),
         mutant(
             "local read: an instance waits for a stalled disk",
             PROGRESS,

@@ -11,10 +11,10 @@ final class LockMutants {
   private static final String EXCLUSION = "own: a holder gives up before the next grant";
   private static final String HAND_OVER = "own: the oldest live waiter gets the lock at once";
   private static final String RUNNING_JOB = "own: a lock is not handed over while its job runs";
-  private static final String JOB = "lock/LockedJob.java";
-  private static final String MACHINE = "lock/LockMachine.java";
-  private static final String CLAIMANT = "lock/Claimant.java";
-  private static final String KNOWN_CLAIM = "lock/KnownClaim.java";
+  private static final String JOB = "LockedJob";
+  private static final String MACHINE = "LockMachine";
+  private static final String CLAIMANT = "Claimant";
+  private static final String KNOWN_CLAIM = "KnownClaim";
 
   private LockMutants() {}
 
@@ -29,12 +29,12 @@ final class LockMutants {
             "the next holder of a lock inherits the token",
             TOKENS,
             Scenario.LOCK_CHAOS,
-            edit("lock/LockState.java", "isHeldBy(claim) ? 0 : token", "token")),
+            edit("LockState", "isHeldBy(claim) ? 0 : token", "token")),
         mutant(
             "a waiter that leaves ends the holder's grant",
             EXCLUSION,
             Scenario.LOCK_CHAOS,
-            edit("lock/LockState.java", "isHeldBy(claim) ? 0 : token", "0")),
+            edit("LockState", "isHeldBy(claim) ? 0 : token", "0")),
         mutant(
             "a lock's holder counts from the reply",
             EXCLUSION,
@@ -44,12 +44,12 @@ final class LockMutants {
             "a lock's holder relies on its timer instead of the clock",
             EXCLUSION,
             Scenario.PAUSED_HOLDER,
-            edit("lock/HeldLock.java", "clock.getAsLong() - validUntil >= 0", "false")),
+            edit("HeldLock", "clock.getAsLong() - validUntil >= 0", "false")),
         mutant(
             "a lock's holder allows for no drift",
             EXCLUSION,
             Scenario.CUT_OFF_HOLDER,
-            edit("lock/TimeToLive.java", "* (1 - maxClockDrift) / (1 + maxClockDrift)", "")),
+            edit("TimeToLive", "* (1 - maxClockDrift) / (1 + maxClockDrift)", "")),
         mutant(
             "a grant from the queue counts from its notification",
             EXCLUSION,
@@ -116,9 +116,6 @@ final class LockMutants {
             "a founder of a recreated group begins at term 1",
             TOKENS,
             Scenario.GROUP_AFTER_DELETION,
-            edit(
-                "internal/core/raft/identity/GroupFormation.java",
-                "NewStart.of(joined.group())",
-                "Optional.<LogIndex>empty()")));
+            edit("GroupFormation", "NewStart.of(joined.group())", "Optional.<LogIndex>empty()")));
   }
 }

@@ -27,23 +27,20 @@ final class MembershipMutants {
             "§6",
             Scenario.REPLACED_PEERS,
             edit(
-                "internal/core/raft/peer/PeerState.java",
+                "PeerState",
                 "return membership.current();",
                 "return membership.at(log.committed()).configuration();")),
         mutant(
             "a configuration stays in effect after its entry was truncated",
             "§6",
             Scenario.CHANGE_IN_MINORITY,
-            edit(
-                "internal/core/raft/peer/PeerState.java",
-                "membership.truncatedFrom(appended.first());",
-                "")),
+            edit("PeerState", "membership.truncatedFrom(appended.first());", "")),
         mutant(
             "a joint configuration is left without waiting for a commit",
             "§6",
             Scenario.REPLACED_PEERS,
             edit(
-                "internal/core/raft/rules/membership/Membership.java",
+                "Membership",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint()")),
         mutant(
@@ -51,7 +48,7 @@ final class MembershipMutants {
             "§6",
             Scenario.REPLACED_PEERS,
             edit(
-                "internal/core/raft/leader/LeaderMembership.java",
+                "LeaderMembership",
                 "state.membership().afterJoint(state.log().committed(), replicator.firstOwnIndex())"
                     + ".ifPresent(this::append);",
                 "")),
@@ -59,28 +56,22 @@ final class MembershipMutants {
             "a leader starts a change before it has committed an entry of its term",
             "thesis §4.1",
             Scenario.CHANGE_AFTER_ELECTION,
-            edit(
-                "internal/core/raft/rules/membership/Membership.java",
-                "if (!committed.isAtLeast(firstOwnIndex)) {",
-                "if (false) {")),
+            edit("Membership", "if (!committed.isAtLeast(firstOwnIndex)) {", "if (false) {")),
         mutant(
             "a joint configuration is left when only an earlier entry is committed",
             "§6",
             Scenario.REPLACED_PEERS,
             edit(
-                "internal/core/raft/rules/membership/Membership.java",
+                "Membership",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint() && committed.isAtLeast(firstOwnIndex)")),
         mutant(
             "in a joint configuration, a majority of the new voters is enough",
             "§6",
             Scenario.CHANGE_IN_MINORITY,
+            edit("Configuration", "&& (!isJoint() || Majority.agrees(outgoing, agreeing));", ";"),
             edit(
-                "admin/Configuration.java",
-                "&& (!isJoint() || Majority.agrees(outgoing, agreeing));",
-                ";"),
-            edit(
-                "admin/Configuration.java",
+                "Configuration",
                 "return isJoint() ? match.min(Majority.match(outgoing, matchIndexOf)) : match;",
                 "return match;")));
   }
@@ -92,7 +83,7 @@ final class MembershipMutants {
             "thesis §4.2.1",
             Scenario.LEARNERS,
             edit(
-                "admin/Configuration.java",
+                "Configuration",
                 "var match = Majority.match(voters, matchIndexOf);",
                 "var match = Majority.match(union(voters, learners), matchIndexOf);")),
         mutant(
@@ -100,7 +91,7 @@ final class MembershipMutants {
             "§6",
             Scenario.REMOVED_LEADER,
             edit(
-                "internal/core/raft/rules/membership/Membership.java",
+                "Membership",
                 "return !current().isVoter(leader) && isCommitted(committed);",
                 "return !current().isVoter(leader);")),
         mutant(
@@ -108,7 +99,7 @@ final class MembershipMutants {
             "§6",
             Scenario.REMOVED_LEADER,
             edit(
-                "internal/core/raft/role/Leader.java",
+                "Leader",
                 "return membership.mustStepDown() ? stepDownAfterRemoval() : this;",
                 "return this;")),
         mutant(
@@ -116,7 +107,7 @@ final class MembershipMutants {
             "§6",
             Scenario.UNKNOWN_CANDIDATE,
             edit(
-                "internal/core/raft/role/Role.java",
+                "Role",
                 "return mayDepose &&",
                 "return !knownPeers().isMember(request.from()) || mayDepose &&")),
         mutant(
@@ -124,88 +115,70 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Scenario.LOST_DISK,
             edit(
-                "admin/Configuration.java",
+                "Configuration",
                 "return incarnationOf(peer).map(incarnation::equals).orElse(true);",
                 "return true;")),
         mutant(
             "a message of another group is accepted",
             "own: peers ignore messages of other groups",
             Scenario.OTHER_GROUP,
-            edit(
-                "internal/core/raft/identity/SenderCheck.java",
-                "!envelope.group().equals(state.groupId())",
-                "false")),
+            edit("SenderCheck", "!envelope.group().equals(state.groupId())", "false")),
         mutant(
             "a group is founded without the incarnations of its founders",
             LOST_DISK_TOLERATED,
             Scenario.LOST_DISK,
             edit(
-                "internal/core/raft/identity/GroupFormation.java",
+                "GroupFormation",
                 "new GroupJoined(newGroup, discoveredFounders())",
                 "new GroupJoined(newGroup, founders)"),
             edit(
-                "internal/core/raft/identity/GroupFormation.java",
+                "GroupFormation",
                 "initialConfiguration.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(
             "a founder does not listen for later members",
             "own: a group is bootstrapped only once",
             Scenario.FOUNDERS_LOSE_DISKS,
-            edit(
-                "internal/core/raft/identity/GroupFormation.java",
-                "? LISTENING_ROUNDS : 0",
-                "? 0 : 0")),
+            edit("GroupFormation", "? LISTENING_ROUNDS : 0", "? 0 : 0")),
         mutant(
             "a removed founder ignores the answer of a later member",
             "own: a group is bootstrapped only once",
             Scenario.FOUNDERS_LOSE_DISKS,
-            edit(
-                "internal/core/raft/identity/GroupFormation.java",
-                "!founders.contains(other.getKey())",
-                "false")),
+            edit("GroupFormation", "!founders.contains(other.getKey())", "false")),
         mutant(
             "a duplicate group forgets at a restart that it has stopped",
             "own: a group is bootstrapped only once",
             Scenario.DUPLICATE_GROUP,
-            edit(
-                "internal/core/raft/peer/PeerState.java",
-                "stage(new PeerEvent.GroupForced(identity));",
-                "")),
+            edit("PeerState", "stage(new PeerEvent.GroupForced(identity));", "")),
         mutant(
             "a group that has grown yields to its duplicate",
             "own: a group is bootstrapped only once",
             Scenario.DUPLICATE_GROUP,
             edit(
-                "internal/core/raft/identity/OtherGroupDetector.java",
+                "OtherGroupDetector",
                 "NewStart.of(state.groupId()).orElse(LogIndex.ZERO)",
                 "state.membership().version()")),
         mutant(
             "one node without a leader stops a group of several voters",
             "own: a group is bootstrapped only once",
             Scenario.DUPLICATE_GROUP,
-            edit(
-                "internal/core/raft/identity/OtherGroupDetector.java",
-                "state.otherVoters().isEmpty()",
-                "true")),
+            edit("OtherGroupDetector", "state.otherVoters().isEmpty()", "true")),
         mutant(
             "a removed peer is not notified of its removal",
             "§6",
             Scenario.REMOVAL_NOTICE,
             edit(
-                "internal/core/raft/leader/LeaderMembership.java",
+                "LeaderMembership",
                 "removedPeers.values().forEach(notifier ->",
                 "List.copyOf(removedPeers.keySet()).forEach(this::forget); "
                     + "removedPeers.values().forEach(notifier ->"),
-            edit(
-                "internal/core/raft/leader/LeaderMembership.java",
-                "import java.util.Set;",
-                "import java.util.*;")),
+            edit("LeaderMembership", "import java.util.Set;", "import java.util.*;")),
         mutant(
             "a learner is promoted on the basis of an old match index, without a new reply",
             LOST_DISK_TOLERATED,
             Scenario.LEARNER_WITHOUT_DISK,
             edit(
-                "internal/core/raft/leader/LeaderMembership.java",
+                "LeaderMembership",
                 "hasAnswered ? followers.match(newVoter) : LogIndex.ZERO,",
                 "followers.match(newVoter),")),
         mutant(
@@ -213,12 +186,9 @@ final class MembershipMutants {
             "thesis §4.2.1",
             Scenario.UNREACHABLE_VOTER,
             edit(
-                "internal/core/raft/leader/LeaderMembership.java",
+                "LeaderMembership",
                 "} else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {",
                 "} else {"),
-            edit(
-                "internal/core/raft/leader/LeaderMembership.java",
-                "requireQuorum(next, PeerId.setOf());",
-                "")));
+            edit("LeaderMembership", "requireQuorum(next, PeerId.setOf());", "")));
   }
 }

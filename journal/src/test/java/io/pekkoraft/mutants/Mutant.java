@@ -24,16 +24,18 @@ import java.util.stream.Collectors;
  * @param edits the changes that make the mistake
  */
 record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed, List<Edit> edits) {
-  private static final Path SOURCES = Path.of("src/main/java/io/pekkoraft");
-
   /**
    * Replaces code in one file.
    *
-   * @param file the path of the source file, relative to {@code io/pekkoraft}
+   * @param type the top-level class whose source is edited; see {@link SourceFiles#of}
    * @param text the code to replace, which must occur exactly once; white space is ignored
    */
-  record Edit(String file, String text, String replacement) {
+  record Edit(String type, String text, String replacement) {
     private static final Pattern TOKEN = Pattern.compile("\\w+|[^\\w\\s]");
+
+    Path file() {
+      return SourceFiles.of(type);
+    }
 
     private String applyTo(String source) {
       var tokens = TOKEN.matcher(text).results().map(token -> Pattern.quote(token.group()));
@@ -41,7 +43,7 @@ record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed,
       var count = found.results().count();
       if (count != 1) {
         throw new IllegalStateException(
-            file + " has this code " + count + " times, not once: " + text);
+            type + " has this code " + count + " times, not once: " + text);
       }
       return found.replaceFirst(Matcher.quoteReplacement(replacement));
     }
@@ -55,13 +57,13 @@ record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed,
     return new Mutant(name, brokenRule, scenario, seed, edits);
   }
 
-  static Edit edit(String file, String text, String replacement) {
-    return new Edit(file, text, replacement);
+  static Edit edit(String type, String text, String replacement) {
+    return new Edit(type, text, replacement);
   }
 
   /** Applies the edits, and returns the text of each changed file by its path. */
-  Map<String, String> patched() {
-    var patched = new LinkedHashMap<String, String>();
+  Map<Path, String> patched() {
+    var patched = new LinkedHashMap<Path, String>();
     for (var edit : edits) {
       try {
         patched.compute(
@@ -78,9 +80,9 @@ record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed,
     return patched;
   }
 
-  private static String source(String file) {
+  private static String source(Path file) {
     try {
-      return Files.readString(SOURCES.resolve(file));
+      return Files.readString(file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

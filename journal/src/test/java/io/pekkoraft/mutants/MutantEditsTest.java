@@ -22,14 +22,9 @@ class MutantEditsTest {
   @Test
   @DisplayName("a mutant whose edits no longer match the source is reported")
   void reportsOutdatedMutant() {
-    var outdated =
-        mutant(
-            "outdated",
-            "",
-            Scenario.CHAOS,
-            edit("internal/core/raft/role/Follower.java", "no such code", ""));
+    var outdated = mutant("outdated", "", Scenario.CHAOS, edit("Follower", "no such code", ""));
     assertThatThrownBy(outdated::patched)
         .hasMessageContaining("\"outdated\" no longer matches")
-        .hasStackTraceContaining("role/Follower.java has this code 0 times");
+        .hasStackTraceContaining("Follower has this code 0 times");
   }
 }

@@ -26,16 +26,6 @@ import javax.tools.ToolProvider;
  * changed packages, and of all packages that depend on them. The parent loads all other classes.
  */
 final class MutantLoader extends ClassLoader {
-  private static final PackageDependencies PACKAGES =
-      PackageDependencies.of(
-          Path.of("target/classes"),
-          Path.of("target/test-classes/io/pekkoraft/internal/core/raft/follower"),
-          Path.of("target/test-classes/io/pekkoraft/internal/store"),
-          Path.of("target/test-classes/io/pekkoraft/internal/projection"),
-          Path.of("target/test-classes/io/pekkoraft/internal/recovery/archive"),
-          Path.of("target/test-classes/io/pekkoraft/testkit"),
-          Path.of("target/test-classes/io/pekkoraft/mutants"));
-
   /**
    * Classes that the parent always loads, with their nested classes. Reading the configuration
    * takes long, and each copy of the watchdog would start a thread.
@@ -48,6 +38,16 @@ final class MutantLoader extends ClassLoader {
   /** Shared and never closed, so that the classes of all jars are indexed only once. */
   private static final StandardJavaFileManager FILE_MANAGER =
       COMPILER.getStandardFileManager(null, null, null);
+
+  private static final PackageDependencies PACKAGES =
+      PackageDependencies.of(
+          FILE_MANAGER,
+          "internal.core.raft.follower",
+          "internal.store",
+          "internal.projection",
+          "internal.recovery.archive",
+          "testkit",
+          "mutants");
 
   private final Map<String, byte[]> mutatedClasses;
   private final Set<String> redefinedPackages;
@@ -85,7 +85,7 @@ final class MutantLoader extends ClassLoader {
   }
 
   /** Returns the compiled classes by name. */
-  static Map<String, byte[]> compile(String mutant, Map<String, String> patched) {
+  static Map<String, byte[]> compile(String mutant, Map<Path, String> patched) {
     var errors = new StringWriter();
     var classes = new HashMap<String, ByteArrayOutputStream>();
     var sources =
@@ -105,8 +105,8 @@ final class MutantLoader extends ClassLoader {
   private static final class InMemorySource extends SimpleJavaFileObject {
     private final String text;
 
-    private InMemorySource(String file, String text) {
-      super(URI.create("memory:///io/pekkoraft/" + file), Kind.SOURCE);
+    private InMemorySource(Path file, String text) {
+      super(file.toUri(), Kind.SOURCE);
       this.text = text;
     }
 

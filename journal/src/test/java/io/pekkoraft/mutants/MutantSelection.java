@@ -91,7 +91,8 @@ record MutantSelection(String named, String file, String listClass, Share share)
     var matching =
         listed()
             .filter(mutant -> hasName.test(mutant.name()))
-            .filter(mutant -> mutant.edits().stream().map(Mutant.Edit::file).anyMatch(hasPath))
+            .filter(mutant ->
+                mutant.edits().stream().anyMatch(edit -> hasPath.test(edit.file().toString())))
             .toList();
     return IntStream.iterate(share.number() - 1, i -> i < matching.size(), i -> i + share.count())
         .mapToObj(matching::get)

@@ -49,7 +49,8 @@ class MutantSelectionTest {
         .isEqualTo(names(ReadMutants.all()));
     assertThat(select("mutants.file", "/Follower.java", "").mutants())
         .isNotEmpty()
-        .allMatch(mutant -> mutant.edits().toString().contains("/Follower.java"));
+        .allMatch(
+            mutant -> mutant.edits().stream().anyMatch(edit -> edit.type().equals("Follower")));
   }
 
   @Test

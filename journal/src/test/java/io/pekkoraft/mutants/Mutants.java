@@ -20,10 +20,7 @@ final class Mutants {
    * first entry in which the logs differ, and that search would hide the follower's mistake.
    */
   static final Mutant.Edit PROBE_FROM_MATCH =
-      edit(
-          "internal/core/raft/rules/replication/Progress.java",
-          "candidate.min(beforeRejected).max(match).next();",
-          "match.next();");
+      edit("Progress", "candidate.min(beforeRejected).max(match).next();", "match.next();");
 
   /** A correct variant of the leader, which must not be caught. */
   static final Mutant SLOWER_LEADER =

@@ -21,14 +21,11 @@ public final class NextRelease {
   /** Each event of the new format contains this text. */
   private static final String HEADER = "an event of the next release";
 
-  private static final String EVENTS = "internal/store/schema/EventRules.java";
+  private static final String EVENTS = "EventRules";
 
   private static final List<Mutant.Edit> EDITS =
       List.of(
-          edit(
-              "internal/core/common/util/FormatVersions.java",
-              ", %d);".formatted(VERSION - 1),
-              ", %d);".formatted(VERSION)),
+          edit("FormatVersions", ", %d);".formatted(VERSION - 1), ", %d);".formatted(VERSION)),
           edit(
               EVENTS,
               "stored.encode()",

@@ -16,13 +16,11 @@ final class NotificationMutants {
   private static final String GOES_ON = "own: a subscriber that has missed nothing goes on";
   private static final String LEADS = "own: the leader's actor runs only while its peer is ready";
 
-  private static final String BUFFER = "internal/core/raft/rules/apply/NotificationBuffer.java";
-  private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";
-  private static final String POLLS =
-      "internal/core/raft/feature/notification/NotificationPolls.java";
-  private static final String SUBSCRIBER = "internal/core/group/client/SubscriberActor.java";
-  private static final String READINESS =
-      "internal/core/raft/feature/leaderactor/LeaderReadiness.java";
+  private static final String BUFFER = "NotificationBuffer";
+  private static final String APPLIER = "Applier";
+  private static final String POLLS = "NotificationPolls";
+  private static final String SUBSCRIBER = "SubscriberActor";
+  private static final String READINESS = "LeaderReadiness";
 
   private NotificationMutants() {}
 
@@ -104,10 +102,7 @@ final class NotificationMutants {
             "notifications: a subscriber stays with a follower",
             "own: a subscriber gets values without a heartbeat's delay",
             Scenario.SUBSCRIBER_AT_LEADER,
-            edit(
-                "internal/core/group/client/PeerChoice.java",
-                "leader.filter(isTrusted)",
-                "Optional.<PeerId>empty()")));
+            edit("PeerChoice", "leader.filter(isTrusted)", "Optional.<PeerId>empty()")));
   }
 
   private static List<Mutant> leaderActors() {

@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 final class OrderMutants {
   private static final String PROMISE = "own: no write commits below a watermark";
   private static final String CAUSE = "own: an effect follows its cause";
-  private static final String WATERMARK = "internal/store/writer/Watermark.java";
+  private static final String WATERMARK = "Watermark";
   private static final String SKIPS_NOTHING = "own: a reader skips nothing";
-  private static final String CURSOR = "internal/store/reader/FeedCursor.java";
-  private static final String PAGES = "internal/store/schema/SubscribedPages.java";
-  private static final String MATCHER = "internal/store/writer/SubscriptionMatcher.java";
+  private static final String CURSOR = "FeedCursor";
+  private static final String PAGES = "SubscribedPages";
+  private static final String MATCHER = "SubscriptionMatcher";
 
   private OrderMutants() {}
 
@@ -56,12 +56,12 @@ final class OrderMutants {
             "a current reader skips to the watermark before it knows its end",
             "own: a reader skips nothing",
             Scenario.READERS,
-            edit("internal/store/reader/FeedCursor.java", "readTo < changedTo", "isBehind()")),
+            edit("FeedCursor", "readTo < changedTo", "isBehind()")),
         mutant(
             "a reader takes a page although it has dropped the entries before it",
             "own: a reader skips nothing",
             Scenario.READERS,
-            edit("internal/store/reader/FeedCursor.java", "readTo < request.after()", "false")),
+            edit("FeedCursor", "readTo < request.after()", "false")),
         mutant(
             "the page in the reply to a watch reaches beyond the committed writes",
             SKIPS_NOTHING,
@@ -111,14 +111,11 @@ final class OrderMutants {
             "a new query waits for a watch that does not name it",
             "own: a live query gets an event at once",
             Scenario.LIVE_QUERIES,
-            edit(
-                "internal/store/reader/GroupWatch.java",
-                "subscribing.isSelective() && !isSuperseded",
-                "false")),
+            edit("GroupWatch", "subscribing.isSelective() && !isSuperseded", "false")),
         mutant(
             "messages do not carry the logical clock",
             CAUSE,
             Scenario.SKEWED_CLOCKS,
-            edit("internal/core/transport/node/ClockedCalls.java", "node.clock().latest()", "0")));
+            edit("ClockedCalls", "node.clock().latest()", "0")));
   }
 }

@@ -16,13 +16,11 @@ final class PluginMutants {
   private static final String NO_FAILURE =
       "own: without a fault, the only writer of an id never fails";
   private static final String QUERY = "own: a query has each write once";
-  private static final String JOURNAL = "internal/store/plugin/journal/ReplicatedJournal.java";
-  private static final String WRITE = "internal/store/plugin/journal/JournalWrite.java";
-  private static final String SNAPSHOTS =
-      "internal/store/plugin/snapshot/ReplicatedSnapshotStore.java";
-  private static final String STATES =
-      "internal/store/plugin/state/ReplicatedDurableStateStore.java";
-  private static final String ENTRIES = "internal/store/plugin/query/FeedEntries.java";
+  private static final String JOURNAL = "ReplicatedJournal";
+  private static final String WRITE = "JournalWrite";
+  private static final String SNAPSHOTS = "ReplicatedSnapshotStore";
+  private static final String STATES = "ReplicatedDurableStateStore";
+  private static final String ENTRIES = "FeedEntries";
 
   private PluginMutants() {}
 
@@ -48,16 +46,12 @@ final class PluginMutants {
             "plugin: a rejected event is acknowledged",
             DURABLE,
             Scenario.ACTORS,
-            edit(
-                "internal/core/common/pekko/DirectJournal.java", "rejection.isPresent()", "false")),
+            edit("DirectJournal", "rejection.isPresent()", "false")),
         mutant(
             "plugin: a write whose reply was lost conflicts with itself",
             NO_FAILURE,
             Scenario.LOST_REPLIES,
-            edit(
-                "internal/store/schema/EventRules.java",
-                "!request.events().stream().allMatch(isStored)",
-                "true")),
+            edit("EventRules", "!request.events().stream().allMatch(isStored)", "true")),
         mutant(
             "plugin: the gap of a rejected event is forgotten",
             NO_FAILURE,
@@ -83,10 +77,7 @@ final class PluginMutants {
             "plugin: a replay ends after its first page",
             RECOVERY,
             Scenario.ACTORS,
-            edit(
-                "internal/store/plugin/journal/PagedReplay.java",
-                "!page.hasMore() || left == 0",
-                "true")),
+            edit("PagedReplay", "!page.hasMore() || left == 0", "true")),
         mutant(
             "plugin: a deletion takes all events",
             RECOVERY,
@@ -117,10 +108,7 @@ final class PluginMutants {
             "plugin: a query ignores its namespace",
             QUERY,
             Scenario.ACTORS,
-            edit(
-                "internal/store/plugin/query/FeedSources.java",
-                "store.namespace().qualify(local.name())",
-                "local.name()")),
+            edit("FeedSources", "store.namespace().qualify(local.name())", "local.name()")),
         mutant(
             "plugin: a query repeats the event at its offset",
             QUERY,

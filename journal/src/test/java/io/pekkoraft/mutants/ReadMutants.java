@@ -16,7 +16,7 @@ final class ReadMutants {
             "thesis §6.4",
             Scenario.ISOLATED_READ,
             edit(
-                "internal/core/raft/role/Leader.java",
+                "Leader",
                 "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
                     + " {",
                 "if (true) {")),
@@ -25,7 +25,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Scenario.READS,
                 edit(
-                    "internal/core/raft/leader/LeaderReads.java",
+                    "LeaderReads",
                     "state.log().committed().max(firstOwnIndex)",
                     "state.log().committed()"))
             .withFirstSeed(16),
@@ -34,7 +34,7 @@ final class ReadMutants {
             "thesis §6.4",
             Scenario.LATE_REPLIES,
             edit(
-                "internal/core/raft/rules/read/ReadIndex.java",
+                "ReadIndex",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
@@ -42,11 +42,11 @@ final class ReadMutants {
             "thesis §6.4",
             Scenario.DUPLICATE_REPLIES,
             edit(
-                "internal/core/raft/follower/FollowerReads.java",
+                "FollowerReads",
                 "if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {",
                 "if (!reads.isRoundInProgress()) {"),
             edit(
-                "internal/core/raft/rules/read/ReadIndex.java",
+                "ReadIndex",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
@@ -54,7 +54,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Scenario.READS,
                 edit(
-                    "internal/core/raft/role/Role.java",
+                    "Role",
                     "if (peer.readReplies().isFreshEnough(request.consistency())) {",
                     "if (request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower)"
                         + " {"))
@@ -64,7 +64,7 @@ final class ReadMutants {
             "thesis §6.4",
             Scenario.READS_WITHOUT_LEADER,
             edit(
-                "internal/core/raft/rules/read/ReadFreshness.java",
+                "ReadFreshness",
                 "isWithin(reached, stale.maxStaleness(), now);",
                 "reached != null;")),
         mutant(
@@ -72,7 +72,7 @@ final class ReadMutants {
                 "thesis §6.4.1",
                 Scenario.LEASE,
                 edit(
-                    "internal/core/raft/rules/replication/HeartbeatRounds.java",
+                    "HeartbeatRounds",
                     "confirmedRoundStart = roundStart.getValue();",
                     "confirmedRoundStart = roundStart.getValue() + 50_000_000L;"))
             .withFirstSeed(6),
@@ -80,15 +80,12 @@ final class ReadMutants {
                 "a follower grants a vote while its leader may still hold a lease",
                 "thesis §6.4.1",
                 Scenario.RENEWED_LEASE,
-                edit(
-                    "internal/core/raft/role/Role.java",
-                    "&& mayHaveActiveLeader() && !request.transfer();",
-                    "&& false;"))
+                edit("Role", "&& mayHaveActiveLeader() && !request.transfer();", "&& false;"))
             .withFirstSeed(15),
         mutant(
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",
             Scenario.LEASE_DURING_TRANSFER,
-            edit("internal/core/raft/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
+            edit("LeaderReads", "&& !successorMayTakeOver", "")));
   }
 }

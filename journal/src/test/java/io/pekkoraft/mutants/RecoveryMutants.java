@@ -18,13 +18,11 @@ final class RecoveryMutants {
   private static final String SERVICE = "own: the guide's procedure restores service";
   private static final String EXACT = "own: a repair changes exactly what its preview says";
 
-  private static final String PLACEMENT = "internal/cluster/placement/";
-  private static final String OPERATIONS = PLACEMENT + "RecoveryOperations.java";
-  private static final String GROUP_CHECK = PLACEMENT + "node/RecoveredGroupCheck.java";
-  private static final String LAST_WRITE = "internal/store/writer/LastCommittedWrite.java";
-  private static final String CLEANUP = "internal/ops/repair/CleanupRun.java";
-  private static final String CALL = "internal/store/client/StoreRequest.java";
-  private static final String SCHEMA = "internal/store/schema/";
+  private static final String OPERATIONS = "RecoveryOperations";
+  private static final String GROUP_CHECK = "RecoveredGroupCheck";
+  private static final String LAST_WRITE = "LastCommittedWrite";
+  private static final String CLEANUP = "CleanupRun";
+  private static final String CALL = "StoreRequest";
 
   private RecoveryMutants() {}
 
@@ -43,10 +41,7 @@ final class RecoveryMutants {
             "a data directory that a recovery has given up is used again",
             ONE_HISTORY,
             Scenario.LOST_NODES_RETURN,
-            edit(
-                PLACEMENT + "gossip/DataDirCheck.java",
-                "known.isAbandoned(dataDir.id())",
-                "false")),
+            edit("DataDirCheck", "known.isAbandoned(dataDir.id())", "false")),
         mutant(
             "a recovery accepts an outdated plan",
             ANNOUNCED,
@@ -65,7 +60,7 @@ final class RecoveryMutants {
             ANNOUNCED,
             Scenario.LAGGING_SURVIVOR,
             edit(
-                PLACEMENT + "LastWrites.java",
+                "LastWrites",
                 "Instant::ofEpochMilli",
                 "millis -> Instant.ofEpochMilli(millis + 10_000)")),
         mutant(
@@ -91,7 +86,7 @@ final class RecoveryMutants {
             ANNOUNCED,
             Scenario.UNEQUAL_SURVIVORS,
             edit(
-                PLACEMENT + "plan/QuorumRecovery.java",
+                "QuorumRecovery",
                 ".orElseThrow(), BY_DATA))",
                 ".orElseThrow(), BY_DATA.reversed()))")),
         mutant(
@@ -103,16 +98,13 @@ final class RecoveryMutants {
             "empty seed nodes create a second store although a remaining node contacts them",
             SERVICE,
             Scenario.ALL_SEEDS_ARE_EMPTIED,
-            edit(
-                PLACEMENT + "node/PlacementActor.java",
-                "gossip.storingStranger().isPresent()",
-                "false")),
+            edit("PlacementActor", "gossip.storingStranger().isPresent()", "false")),
         mutant(
             "a recovered machine group uses the indexes of its lost entries again",
             RISING,
             Scenario.LAGGING_SURVIVOR,
             edit(
-                "internal/core/group/NewGroup.java",
+                "NewGroup",
                 "NewStart.after(journal.highestNumber(), nowMillis)",
                 "LogIndex.of(journal.highestNumber() + 2)")),
         mutant(
@@ -137,7 +129,7 @@ final class RecoveryMutants {
             "a second recovery may continue from a peer that has never joined a group",
             SERVICE,
             Scenario.OUTDATED_REPLICAS,
-            edit(PLACEMENT + "OutdatedReplicas.java", "it.hasGroup() && ", "")));
+            edit("OutdatedReplicas", "it.hasGroup() && ", "")));
   }
 
   private static Stream<Mutant> ofRepairs() {
@@ -186,11 +178,11 @@ final class RecoveryMutants {
             "a cleanup drops the snapshot that an entity needs to recover",
             EXACT,
             Scenario.NEEDED_SNAPSHOT,
-            edit("internal/ops/repair/RepairImpact.java", "needed < firstEvent", "false")),
+            edit("RepairImpact", "needed < firstEvent", "false")),
         mutant(
             "a snapshot of the old event is accepted after its replacement",
             EXACT,
             Scenario.SNAPSHOT_OF_REPLACED_EVENT,
-            edit(SCHEMA + "ReplacementRules.java", "RepairFence.raise(keys, change);", "")));
+            edit("ReplacementRules", "RepairFence.raise(keys, change);", "")));
   }
 }

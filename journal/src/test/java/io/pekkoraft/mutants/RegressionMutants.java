@@ -23,87 +23,74 @@ final class RegressionMutants {
             "own: clients do not keep ending each other's sessions",
             Scenario.UNUSED_SESSION,
             edit(
-                "internal/core/group/client/ClientSession.java",
+                "ClientSession",
                 "requests.addAfter(pauseNanos(), request);",
                 "requests.addAfter(0, request);")),
         mutant(
             "a configuration of a deposed leader overrides the current leader's mismatch report",
             "own: a peer learns that it has lost its disk",
             Scenario.MISMATCH_REPORT,
-            edit(
-                "internal/core/raft/peer/IncarnationCheck.java",
-                "byLeader && mayBeReplaced(ownVersion)",
-                "false")),
+            edit("IncarnationCheck", "byLeader && mayBeReplaced(ownVersion)", "false")),
         mutant(
             "a new peer that knows no configuration takes itself for the only voter",
             "own: lost data is repaired",
             Scenario.LOST_SNAPSHOT_OF_NEW_PEER,
             edit(
-                "internal/core/raft/role/Recovering.java",
+                "Recovering",
                 ".allVoters().equals(Set.of(setup.id()))",
                 ".allVoters().stream().allMatch(setup.id()::equals)")),
         mutant(
             "a peer that waits for a snapshot counts as caught up",
             "own: a ready node can help a quorum",
             Scenario.AWAITED_SNAPSHOT,
-            edit("internal/core/raft/role/PeerInspector.java", ".max(ofSnapshot)", "")),
+            edit("PeerInspector", ".max(ofSnapshot)", "")),
         mutant(
             "the WAL reuses a segment that a crash has left unlisted",
             "own: a crash never makes an intact log unreadable",
             Scenario.INTERRUPTED_SEGMENT_STARTS,
-            edit(
-                "internal/core/raft/wal/SegmentFiles.java", "file.compareTo(newest) > 0", "false")),
+            edit("SegmentFiles", "file.compareTo(newest) > 0", "false")),
         mutant(
             "a node keeps a first placement table that can never be stored",
             "own: the placement group is founded although its first founder fails",
             Scenario.TWO_FIRST_TABLES,
-            edit(
-                "internal/cluster/placement/node/PlacementActor.java",
-                "nodes.isFoundingBlocked(table.orElseThrow())",
-                "false")),
+            edit("PlacementActor", "nodes.isFoundingBlocked(table.orElseThrow())", "false")),
         mutant(
             "a copy waits for the timeout of a request that a partition has swallowed",
             PROMPT_COPY,
             Scenario.COPY_AFTER_PARTITION,
-            edit(
-                "internal/store/transfer/CheckpointDownload.java",
-                "wasCutOff && awaitsReply()",
-                "false")),
+            edit("CheckpointDownload", "wasCutOff && awaitsReply()", "false")),
         mutant(
             "each lost request restarts a copy's wait for a source that is behind",
             PROMPT_COPY,
             Scenario.LOSSY_COPY_SOURCE,
             edit(
-                "internal/store/transfer/CheckpointDownload.java",
+                "CheckpointDownload",
                 "on(Event.CAUGHT_UP);",
                 "on(Event.CAUGHT_UP); failure = Optional.empty();")),
         mutant(
             "a copy's wait for a silent source begins only after the first timeout",
             PROMPT_COPY,
             Scenario.SILENT_COPY_SOURCE,
-            edit(
-                "internal/store/transfer/CheckpointDownload.java",
-                "isSilent ? ReplyTimeout.MIN.toNanos() : 0",
-                "0")),
+            edit("CheckpointDownload", "isSilent ? ReplyTimeout.MIN.toNanos() : 0", "0")),
         mutant(
             "a request to a silent source outlasts the time that a copy waits for that source",
             PROMPT_COPY,
             Scenario.SILENT_COPY_SOURCE,
             edit(
-                "internal/store/transfer/CheckpointDownload.java",
+                "CheckpointDownload",
                 "remaining.plus(DownloadTimeout.RETRY_INTERVAL)",
                 "ReplyTimeout.MIN")),
         mutant(
             "the turn of a stalled copy passes to another copy from the same source",
             PROMPT_COPY,
             Scenario.TURN_OF_OTHER_SOURCE,
-            edit("internal/store/transfer/ReplicaCopyQueue.java", "copy.isStalled()", "false")),
+            edit("ReplicaCopyQueue", "copy.isStalled()", "false")),
         mutant(
             "each lost request doubles the timeout of a copy",
             PROMPT_COPY,
             Scenario.COPY_TIMEOUTS,
             edit(
-                "internal/store/transfer/ReplyTimeout.java",
+                "ReplyTimeout",
                 "return clock.orTimeout(measured.copy(), timeout);",
                 "var limited = clock.orTimeout(measured.copy(), timeout);"
                     + " limited.exceptionally(lost -> { nanos.set(2 * timeout.toNanos()); return"
@@ -112,13 +99,13 @@ final class RegressionMutants {
             "the reads of one persistence id are confirmed one after the other",
             "own: reads do not pile up behind a slow leader",
             Scenario.WRITER,
-            edit("internal/store/writer/ReadConfirmations.java", "jobs.releaseId(job);", "")),
+            edit("ReadConfirmations", "jobs.releaseId(job);", "")),
         mutant(
             "a new live query reads its first page from a deposed leader",
             "own: only a projection sees a deleted event",
             Scenario.READERS,
             edit(
-                "internal/store/reader/FeedCursor.java",
+                "FeedCursor",
                 "this.mayReadStale = !reader.isForProjection() ||",
                 "this.mayReadStale =")),
         mutant(
@@ -126,7 +113,7 @@ final class RegressionMutants {
             "own: a read that has waited sees its write",
             Scenario.VIEW_WAITS,
             edit(
-                "internal/projection/view/ViewWait.java",
+                "ViewWait",
                 "!now.hasSweptEvents() &&",
                 "!event.place().orElseThrow().hasSweptEvents() &&")),
         mutant(
@@ -134,7 +121,7 @@ final class RegressionMutants {
             "own: a change of the number of instances needs no operator",
             Scenario.VIEW_WAITS,
             edit(
-                "internal/projection/view/GapDetector.java",
+                "GapDetector",
                 "state.instances().stream().anyMatch(it ->"
                     + " it.ownership().feeds().contains(position.feed()))",
                 "position.processedTo() > 0")),
@@ -143,16 +130,13 @@ final class RegressionMutants {
             "own: a trusted instant restores the writes before it",
             Scenario.OVERLAPPING_WRITES,
             edit(
-                "internal/recovery/archive/SegmentBuilder.java",
+                "SegmentBuilder",
                 "write.last() > segment.to() && write.last() <= target",
                 "false")),
         mutant(
             "a stale listing of a deleted archive counts as damage of the next archive",
             "own: an offered instant stays for its retention",
             Scenario.ARCHIVE_LOCATION,
-            edit(
-                "internal/recovery/archive/NewestSegment.java",
-                "isOnlyListed(it.getKey(), it.getValue(), archive)",
-                "false")));
+            edit("NewestSegment", "isOnlyListed(it.getKey(), it.getValue(), archive)", "false")));
   }
 }

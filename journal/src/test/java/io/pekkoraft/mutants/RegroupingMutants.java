@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 final class RegroupingMutants {
   private static final String SAME_DATA = "own: new groups have exactly the data of the old ones";
   private static final String ONE_ORDER = "own: readers see one order across a regrouping";
-  private static final String DIVISION = "internal/store/schema/Regrouping.java";
-  private static final String REWRITE = "internal/recovery/backup/GroupRewrite.java";
-  private static final String OPENING = "internal/store/schema/RegroupedGroupSetup.java";
+  private static final String DIVISION = "Regrouping";
+  private static final String REWRITE = "GroupRewrite";
+  private static final String OPENING = "RegroupedGroupSetup";
 
   private RegroupingMutants() {}
 

@@ -14,12 +14,12 @@ final class ReleaseMutants {
   private static final String KEPT = "own: an older release drops nothing that a newer has written";
   private static final String SWITCH = "own: after a rebuild, a reader never sees less than before";
   private static final String SWEPT = "own: exactly the generations that have ended are deleted";
-  private static final String COMMITS = "internal/projection/rules/CommitRules.java";
-  private static final String REGISTRATION = "internal/projection/rules/RegistrationRules.java";
-  private static final String RULES = "internal/projection/rules/ProjectionRules.java";
-  private static final String BUILD_RULES = "internal/projection/rules/BuildRules.java";
-  private static final String REBUILD_RULES = "internal/projection/state/RebuildRules.java";
-  private static final String SWITCHOVER = "internal/projection/view/RebuildSwitchover.java";
+  private static final String COMMITS = "CommitRules";
+  private static final String REGISTRATION = "RegistrationRules";
+  private static final String RULES = "ProjectionRules";
+  private static final String BUILD_RULES = "BuildRules";
+  private static final String REBUILD_RULES = "RebuildRules";
+  private static final String SWITCHOVER = "RebuildSwitchover";
 
   private ReleaseMutants() {}
 
@@ -110,7 +110,7 @@ final class ReleaseMutants {
             SWEPT,
             Scenario.BUILD_RULES,
             edit(
-                "internal/projection/state/ProjectionState.java",
+                "ProjectionState",
                 "Math.max(buildNumber, rebuild.buildNumber()) + 1",
                 "buildNumber + 1")),
         mutant(

@@ -17,11 +17,11 @@ final class RemovalMutants {
   private static final String PARTIAL = "own: no reader gets a view with a rejected instance";
   private static final String ERASED =
       "own: after an erasure, no table has a row that the handler would have deleted";
-  private static final String GAPS = "internal/projection/view/GapDetector.java";
-  private static final String REJECTIONS = "internal/projection/rules/RejectionRules.java";
+  private static final String GAPS = "GapDetector";
+  private static final String REJECTIONS = "RejectionRules";
   private static final String STAYS_ERASED =
       "own: a restore omits exactly the data from before a recorded erasure";
-  private static final String ROWS = "internal/ops/erasure/RemainingRows.java";
+  private static final String ROWS = "RemainingRows";
 
   private RemovalMutants() {}
 
@@ -31,80 +31,62 @@ final class RemovalMutants {
             "removal: a new view gets the events that wait for another",
             WHOLE,
             Scenario.REMOVALS,
-            edit("internal/store/schema/FeedScan.java", "|| isOfIgnoredEntity(reference)", "")),
+            edit("FeedScan", "|| isOfIgnoredEntity(reference)", "")),
         mutant(
             "removal: a view ignores an entity that is removed after its start",
             WHOLE,
             Scenario.REMOVALS,
-            edit(
-                "internal/store/schema/FeedScan.java",
-                "removal.at() <= request.removedTo()",
-                "true")),
+            edit("FeedScan", "removal.at() <= request.removedTo()", "true")),
         mutant(
             "removal: a new view gets what retention had deleted of the entity",
             WHOLE,
             Scenario.REMOVALS,
-            edit(
-                "internal/store/schema/FeedScan.java",
-                "EntityRemoval.following(",
-                "EntityRemoval.deleting(")),
+            edit("FeedScan", "EntityRemoval.following(", "EntityRemoval.deleting(")),
         mutant(
             "removal: it covers up what retention had deleted",
             WHOLE,
             Scenario.REMOVALS,
-            edit("internal/store/schema/EntityRemoval.java", "sequenceNr > it.after", "true")),
+            edit("EntityRemoval", "sequenceNr > it.after", "true")),
         mutant(
             "removal: a cleanup counts as one",
             WHOLE,
             Scenario.REMOVALS,
-            edit("internal/store/schema/DeletionRules.java", "request.isRemoval()", "true")),
+            edit("DeletionRules", "request.isRemoval()", "true")),
         mutant(
             "removal: it is a gap for each new view",
             HONEST,
             Scenario.REMOVALS,
-            edit("internal/store/schema/DeletionRules.java", "request.isRemoval()", "false")),
+            edit("DeletionRules", "request.isRemoval()", "false")),
         mutant(
             "removal: a forced sweep leaves no trace",
             WHOLE,
             Scenario.REMOVALS,
-            edit("internal/store/schema/DeletionRules.java", "change.addAll(marks.build());", "")),
+            edit("DeletionRules", "change.addAll(marks.build());", "")),
         mutant(
             "removal: an accepted gap covers a later one",
             WHOLE,
             Scenario.SOURCE_STARTS,
-            edit(
-                "internal/store/FeedRequests.java",
-                "event.offset > after &&",
-                "event.offset > lowestGap() &&")),
+            edit("FeedRequests", "event.offset > after &&", "event.offset > lowestGap() &&")),
         mutant(
             "removal: a new view reads its first page from a deposed leader",
             WHOLE,
             Scenario.READERS,
-            edit(
-                "internal/store/reader/FeedCursor.java",
-                "|| rest.after() < reader.removedTo(feed)",
-                "")),
+            edit("FeedCursor", "|| rest.after() < reader.removedTo(feed)", "")),
         mutant(
             "removal: the query of a rebuild does not learn its start",
             WHOLE,
             Scenario.REBUILD_AFTER_REMOVALS,
-            edit("internal/store/reader/FeedReader.java", "removedTo.getOrDefault(feed, 0L)", "0")),
+            edit("FeedReader", "removedTo.getOrDefault(feed, 0L)", "0")),
         mutant(
             "removal: a late request moves the start",
             WHOLE,
             Scenario.SOURCE_STARTS,
-            edit(
-                "internal/projection/rules/GapRules.java",
-                "SourceStarts.of(state, source) != SourceStarts.PENDING",
-                "false")),
+            edit("GapRules", "SourceStarts.of(state, source) != SourceStarts.PENDING", "false")),
         mutant(
             "removal: a source that was read without a start gets one",
             WHOLE,
             Scenario.SOURCE_STARTS,
-            edit(
-                "internal/projection/state/SourceStarts.java",
-                "isUnread(state, feed) ?",
-                "true ?")),
+            edit("SourceStarts", "isUnread(state, feed) ?", "true ?")),
         mutant(
             "removal: the successor of another projection ignores it",
             WHOLE,
@@ -120,7 +102,7 @@ final class RemovalMutants {
             WHOLE,
             Scenario.SOURCE_STARTS,
             edit(
-                "internal/projection/rules/GapRules.java",
+                "GapRules",
                 "SourceStarts.firstOfOtherTags(state, source) != request.basedOn()",
                 "false")),
         mutant(
@@ -132,10 +114,7 @@ final class RemovalMutants {
             "rejection: it outlasts the beginning of an instance",
             HONEST,
             Scenario.SOURCE_STARTS,
-            edit(
-                "internal/projection/rules/RegistrationRules.java",
-                "rejections.applyTo(change);",
-                "")),
+            edit("RegistrationRules", "rejections.applyTo(change);", "")),
         mutant(
             "rejection: a late request brings it back",
             HONEST,
@@ -165,18 +144,12 @@ final class RemovalMutants {
             "erasure of rows: a moved offset counts as processed",
             ERASED,
             Scenario.ERASURE_WAITS,
-            edit(
-                "internal/projection/state/UnprocessedEvents.java",
-                "build.skips().isMoved()",
-                "false")),
+            edit("UnprocessedEvents", "build.skips().isMoved()", "false")),
         mutant(
             "erasure of rows: unlisted skips count as processed",
             ERASED,
             Scenario.ERASURE_WAITS,
-            edit(
-                "internal/projection/state/UnprocessedEvents.java",
-                "build.skips().hasUnlisted()",
-                "false")),
+            edit("UnprocessedEvents", "build.skips().hasUnlisted()", "false")),
         mutant(
             "erasure of rows: each release is taken to know all tables",
             ERASED,
@@ -186,30 +159,21 @@ final class RemovalMutants {
             "erasure of rows: a skip without an id concerns no entity",
             ERASED,
             Scenario.ERASURE_WAITS,
-            edit(
-                "internal/projection/state/SkipRecord.java",
-                "Offsets.sliceOf(it) == Slices.sliceOf(persistenceId)",
-                "false")),
+            edit("SkipRecord", "Offsets.sliceOf(it) == Slices.sliceOf(persistenceId)", "false")),
         mutant(
             "erasure of rows: it begins before the old rows are swept",
             ERASED,
             Scenario.ERASURE_WAITS,
-            edit(
-                "internal/ops/erasure/ProjectionWait.java",
-                ": ofOldRows(client)",
-                ": completedStage(found)")),
+            edit("ProjectionWait", ": ofOldRows(client)", ": completedStage(found)")),
         mutant(
             "a restore does not repeat an erasure",
             STAYS_ERASED,
             Scenario.ERASURES,
-            edit(
-                "internal/recovery/standby/StandbyData.java",
-                "erasures.applyTo(store, decision)",
-                "{}")),
+            edit("StandbyData", "erasures.applyTo(store, decision)", "{}")),
         mutant(
             "a repeated erasure also deletes the later writes under the id",
             STAYS_ERASED,
             Scenario.ERASURES,
-            edit("internal/store/schema/ErasedEntity.java", "entity.repairedAt()", "end")));
+            edit("ErasedEntity", "entity.repairedAt()", "end")));
   }
 }

@@ -18,7 +18,7 @@ final class RepairMutants {
             RULE,
             Scenario.LOST_END,
             edit(
-                "internal/core/raft/feature/repair/DataLoss.java",
+                "DataLoss",
                 "case VOTE, CAMPAIGN -> isIncomplete;",
                 "case VOTE -> false; case CAMPAIGN -> isIncomplete;")),
         mutant(
@@ -26,77 +26,56 @@ final class RepairMutants {
             RULE,
             Scenario.LOST_END,
             edit(
-                "internal/core/raft/feature/repair/DataLoss.java",
+                "DataLoss",
                 "case VOTE, CAMPAIGN -> isIncomplete;",
                 "case VOTE -> isIncomplete; case CAMPAIGN -> false;")),
         mutant(
             "a peer without its snapshot keeps its newer log to itself",
             RULE,
             Scenario.ONLY_LOG_WITHOUT_STATE,
-            edit(
-                "internal/core/raft/feature/repair/FollowerRepair.java",
-                "mayBeInterimLeader.getAsBoolean()",
-                "false")),
+            edit("FollowerRepair", "mayBeInterimLeader.getAsBoolean()", "false")),
         mutant(
             "a repair is not recorded in the journal",
             RULE,
             Scenario.LOST_END,
-            edit(
-                "internal/core/raft/feature/repair/DataLoss.java",
-                "state.stage(new Completeness(true, journalLoss));",
-                "")),
+            edit("DataLoss", "state.stage(new Completeness(true, journalLoss));", "")),
         mutant(
             "an incomplete peer acknowledges entries before it has a repair barrier",
             RULE,
             Scenario.FORGOTTEN_TERM,
-            edit(
-                "internal/core/raft/role/Follower.java",
-                "if (features.forbids(Action.ACKNOWLEDGE)) {",
-                "if (false) {")),
+            edit("Follower", "if (features.forbids(Action.ACKNOWLEDGE)) {", "if (false) {")),
         mutant(
             "a leader announces a repair barrier that is not committed",
             RULE,
             Scenario.FORGOTTEN_TERM,
-            edit(
-                "internal/core/raft/feature/repair/LeaderRepairs.java",
-                "state.log().committed().isAtLeast(barrier.index())",
-                "true")),
+            edit("LeaderRepairs", "state.log().committed().isAtLeast(barrier.index())", "true")),
         mutant(
             "a leader uses an old entry as the repair barrier",
             RULE,
             Scenario.FORGOTTEN_TERM,
             edit(
-                "internal/core/raft/feature/repair/LeaderRepairs.java",
+                "LeaderRepairs",
                 "replicator.append(LogEntry.noOp(state.term()))",
                 "state.log().committed()")),
         mutant(
             "a repair ends before the log contains the barrier",
             RULE,
             Scenario.CRASH_DURING_REPAIR,
-            edit(
-                "internal/core/raft/feature/repair/FollowerRepair.java",
-                "&& state.log().contains(barrier.get())",
-                "")),
+            edit("FollowerRepair", "&& state.log().contains(barrier.get())", "")),
         mutant(
             "an incomplete peer forgets a loss that its leader has found",
             RULE,
             Scenario.CRASH_DURING_REPAIR,
-            edit(
-                "internal/core/raft/feature/repair/DataLoss.java",
-                "state.stage(new Completeness(false, journalLoss));",
-                "")),
+            edit("DataLoss", "state.stage(new Completeness(false, journalLoss));", "")),
         mutant(
             "a leader does not repair a follower that runs on an old copy",
             RULE,
             Scenario.REPAIR_WHILE_IDLE,
-            edit(
-                "internal/core/raft/feature/repair/LeaderRepairs.java",
-                "checkRejection(reply);",
-                "")),
+            edit("LeaderRepairs", "checkRejection(reply);", "")),
         mutant(
             "a peer applies entries before its lost snapshot is repaired",
             RULE,
             Scenario.LOST_SNAPSHOTS,
-            edit("internal/core/raft/peer/ApplyLoop.java", "state.needsSnapshot() ||", "")));
+            edit("ApplyLoop", "state.needsSnapshot() ||", "")));
   }
 }

@@ -17,12 +17,11 @@ final class ReplicaMutants {
   private static final String ERASURE = "own: an erasure reaches all files";
   private static final String FAILURE = "own: nothing relies on a batch that a failure has lost";
 
-  private static final String PACKAGE = "internal/store/replica/";
-  private static final String REPLICA = PACKAGE + "Replica.java";
-  private static final String DIRECTORY = PACKAGE + "ReplicaDirectory.java";
-  private static final String COPY = PACKAGE + "UnfinishedCopy.java";
-  private static final String CHECKPOINTS = PACKAGE + "HeldCheckpoints.java";
-  private static final String RETENTION = PACKAGE + "BatchRetention.java";
+  private static final String REPLICA = "Replica";
+  private static final String DIRECTORY = "ReplicaDirectory";
+  private static final String COPY = "UnfinishedCopy";
+  private static final String CHECKPOINTS = "HeldCheckpoints";
+  private static final String RETENTION = "BatchRetention";
 
   private ReplicaMutants() {}
 
@@ -69,15 +68,12 @@ final class ReplicaMutants {
             "an erasure that has ended forgets the deletions since its begin",
             ERASURE,
             Scenario.NODE_STORE,
-            edit(PACKAGE + "ErasureMark.java", "oldest = later;", "oldest = Optional.empty();")),
+            edit("ErasureMark", "oldest = later;", "oldest = Optional.empty();")),
         mutant(
             "an erasure does not wait for the retained batches",
             ERASURE,
             Scenario.NODE_STORE,
-            edit(
-                PACKAGE + "RetainedBatches.java",
-                "return !writeMarkers.isEmpty();",
-                "return false;")),
+            edit("RetainedBatches", "return !writeMarkers.isEmpty();", "return false;")),
         mutant(
             "a checkpoint retains no batches after a restart",
             RETAINED,

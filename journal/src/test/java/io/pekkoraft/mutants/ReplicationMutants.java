@@ -21,7 +21,7 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.LONG_LOG,
             edit(
-                "internal/core/raft/rules/log/RaftLog.java",
+                "RaftLog",
                 "(lastIndex().isAtLeast(position.index())"
                     + " && at(position.index()).equals(position));",
                 "lastIndex().isAtLeast(position.index());")),
@@ -30,7 +30,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/rules/log/RaftLog.java",
+                    "RaftLog",
                     "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
                     "if (false) {"))
             .withFirstSeed(7),
@@ -39,7 +39,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Scenario.CHAOS,
                 edit(
-                    "internal/core/raft/rules/log/RaftLog.java",
+                    "RaftLog",
                     "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
                     "if (lastIndex().isAfter(index)) { truncateFrom(index.next()); return new"
                         + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
@@ -51,7 +51,7 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 ".sendWhenDurable(request.from(), acceptance(",
                 ".sendNow(request.from(), acceptance(")),
         mutant(
@@ -60,7 +60,7 @@ final class ReplicationMutants {
             Scenario.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 "acceptance(request, request.lastIndex())",
                 "acceptance(request, state.log().lastIndex())")));
   }
@@ -73,7 +73,7 @@ final class ReplicationMutants {
             Scenario.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex().min(state.log().lastIndex()))")),
         mutant(
@@ -81,32 +81,26 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex())")),
         mutant(
                 "an entry of an older term is committed by counting replicas",
                 "§5.4.2",
                 Scenario.FIGURE_8,
-                edit(
-                    "internal/core/raft/rules/replication/CommitRule.java",
-                    "&& log.at(stored).term().equals(term)",
-                    ""))
+                edit("CommitRule", "&& log.at(stored).term().equals(term)", ""))
             .withFirstSeed(122),
         mutant(
             "a leader counts its own entries before they are on disk",
             "thesis §10.2.1",
             Scenario.LOST_TAIL,
-            edit(
-                "internal/core/raft/role/Leader.java",
-                "? peer.persistence().durableIndex()",
-                "? state.log().lastIndex()")),
+            edit("Leader", "? peer.persistence().durableIndex()", "? state.log().lastIndex()")),
         mutant(
                 "a leader counts an acknowledgement from an older term",
                 "§5.3",
                 Scenario.LATE_ACKNOWLEDGEMENT,
                 edit(
-                    "internal/core/raft/role/Role.java",
+                    "Role",
                     "|| message instanceof PreVoteReply",
                     "|| message instanceof PreVoteReply || message instanceof"
                         + " PeerMessage.AppendAccepted"))
@@ -116,7 +110,7 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/leader/Replicator.java",
+                "Replicator",
                 "progress.accepted(reply.matchIndex(), reply.round());",
                 "progress.accepted(progress.next().previous(), reply.round());")),
         mutant(
@@ -124,7 +118,7 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.CHAOS,
             edit(
-                "internal/core/raft/rules/apply/Applier.java",
+                "Applier",
                 "} return log.committed().isAfter(lastApplied);",
                 "} var more = log.committed().isAfter(lastApplied);"
                     + " if (more) { lastApplied = lastApplied.previous(); } return more;")));
@@ -136,32 +130,23 @@ final class ReplicationMutants {
             "lost messages to a follower are not sent again",
             "§5.3",
             Scenario.SHORT_OUTAGE,
+            edit("HeartbeatSender", "followers.all().values().forEach(Progress::heartbeat);", ""),
             edit(
-                "internal/core/raft/leader/HeartbeatSender.java",
-                "followers.all().values().forEach(Progress::heartbeat);",
-                ""),
-            edit(
-                "internal/core/raft/leader/HeartbeatSender.java",
+                "HeartbeatSender",
                 "&& asked.contains(follower))",
                 "&& asked.contains(follower) && progress.maySend())")),
         mutant(
             "a leader acts on replies to messages that it sent before its current probe",
             "§5.3",
             Scenario.REORDERED_MESSAGES,
-            edit(
-                "internal/core/raft/rules/replication/Progress.java",
-                "answeredRound < probeRound ||",
-                ""),
-            edit(
-                "internal/core/raft/rules/replication/Progress.java",
-                "&& answeredRound >= probeRound",
-                "")),
+            edit("Progress", "answeredRound < probeRound ||", ""),
+            edit("Progress", "&& answeredRound >= probeRound", "")),
         mutant(
             "an acknowledgement does not name its heartbeat round",
             "§5.3",
             Scenario.REPLICATING_AGAIN,
             edit(
-                "internal/core/raft/role/Follower.java",
+                "Follower",
                 "state.term(), matched, request.round(), state.incarnation()",
                 "state.term(), matched, 0L, state.incarnation()")),
         mutant(
@@ -169,7 +154,7 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.REORDERED_MESSAGES,
             edit(
-                "internal/core/raft/rules/replication/InflightWindow.java",
+                "InflightWindow",
                 "return inFlight.size() < maxMessages && bytes < maxBytes;",
                 "return true;")),
         mutant(
@@ -177,7 +162,7 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.SHORT_OUTAGE,
             edit(
-                "internal/core/raft/rules/replication/InflightWindow.java",
+                "InflightWindow",
                 "while (!inFlight.isEmpty() && matched",
                 "while (false && matched")),
         mutant(
@@ -185,7 +170,7 @@ final class ReplicationMutants {
             "§5.3",
             Scenario.SHORT_OUTAGE,
             edit(
-                "internal/core/raft/rules/replication/Progress.java",
+                "Progress",
                 "if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {",
                 "if (true) {")));
   }

@@ -24,16 +24,13 @@ final class SessionMutants {
             "a session does not cache the reply to a command",
             AT_MOST_ONCE_RULE,
             Scenario.LATE_DUPLICATES,
-            edit(
-                "internal/core/raft/rules/session/SessionTable.java",
-                "applyingSession.replies().add(reply);",
-                "")),
+            edit("SessionTable", "applyingSession.replies().add(reply);", "")),
         mutant(
             "a duplicate is not recognized by its serial number",
             AT_MOST_ONCE_RULE,
             Scenario.LATE_DUPLICATES,
             edit(
-                "internal/core/raft/rules/session/SessionTable.java",
+                "SessionTable",
                 "if (reply != null) {",
                 "if (reply != null && number.sequence() < 0) {")),
         mutant(
@@ -41,23 +38,20 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Scenario.LATE_DUPLICATES,
             edit(
-                "internal/core/raft/rules/session/SessionTable.java",
+                "SessionTable",
                 "if (number.sequence() < replies.lowest()) {",
                 "if (number.sequence() < 0) {")),
         mutant(
             "a command is applied before its predecessor",
             ORDER_RULE,
             Scenario.PIPELINED_COMMANDS,
-            edit(
-                "internal/core/raft/rules/session/SessionTable.java",
-                "return SessionDecision.OUT_OF_ORDER;",
-                "")),
+            edit("SessionTable", "return SessionDecision.OUT_OF_ORDER;", "")),
         mutant(
                 "a command of an expired session creates the session again",
                 AT_MOST_ONCE_RULE,
                 Scenario.EXPIRING_SESSIONS,
                 edit(
-                    "internal/core/raft/rules/session/SessionTable.java",
+                    "SessionTable",
                     "if (session == null) { return SessionDecision.EXPIRED; }",
                     "if (session == null) { session = new Session(number.session(), "
                         + "clock, new CachedReplies(number.lowestUnanswered())); "
@@ -68,22 +62,22 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Scenario.EXPIRING_SESSIONS,
             edit(
-                "internal/core/raft/peer/Peer.java",
+                "Peer",
                 "context::isChangedInPlace, mutations);",
                 "context::isChangedInPlace, mutations);"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),
             edit(
-                "internal/core/raft/rules/apply/Applier.java",
+                "Applier",
                 "public SessionTable sessions() {",
                 "public void sessionTime(java.util.function.LongSupplier own) { "
                     + "sessions.own = own; } public SessionTable sessions() {"),
             edit(
-                "internal/core/raft/rules/apply/SessionApplier.java",
+                "SessionApplier",
                 "private SessionTable sessions = new SessionTable();",
                 "java.util.function.LongSupplier own; private SessionTable "
                     + "sessions = new SessionTable();"),
             edit(
-                "internal/core/raft/rules/apply/SessionApplier.java",
+                "SessionApplier",
                 "sessions.decide(number, nowMillis);",
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
@@ -91,7 +85,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Scenario.EXPIRING_SESSIONS,
                 edit(
-                    "internal/core/raft/rules/apply/Applier.java",
+                    "Applier",
                     "sessions.restore(SessionTable.decode(snapshot.sessions()));",
                     "sessions.restore(new SessionTable());"))
             .withFirstSeed(3));
@@ -104,11 +98,11 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Scenario.EXPIRING_SESSIONS,
                 edit(
-                    "internal/core/group/client/ClientCommands.java",
+                    "ClientCommands",
                     "commandSequence.serialNumber(sequence)",
                     "commandSequence.serialNumberOfAttempt()"),
                 edit(
-                    "internal/core/group/client/CommandSequence.java",
+                    "CommandSequence",
                     "SessionId session() {",
                     "long attempts; SerialNumber serialNumberOfAttempt() { attempts++; return new"
                         + " SerialNumber(session, attempts, attempts); } SessionId session() {"))
@@ -117,25 +111,19 @@ final class SessionMutants {
                 "a command that may have taken effect is sent again in a new session",
                 AT_MOST_ONCE_RULE,
                 Scenario.EXPIRING_SESSIONS,
-                edit(
-                    "internal/core/group/client/ClientCommands.java",
-                    "if (hadNoEffect) {",
-                    "if (true) {"))
+                edit("ClientCommands", "if (hadNoEffect) {", "if (true) {"))
             .withFirstSeed(46),
         mutant(
             "a new session begins before the commands of the expired one have ended",
             ORDER_RULE,
             Scenario.PIPELINED_COMMANDS,
-            edit(
-                "internal/core/group/client/ClientCommands.java",
-                "&& !lastUsed.isIdle()",
-                "&& false")),
+            edit("ClientCommands", "&& !lastUsed.isIdle()", "&& false")),
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",
                 Scenario.EXPIRING_SESSIONS,
                 edit(
-                    "internal/core/group/client/ClientCommands.java",
+                    "ClientCommands",
                     "hadNoEffect ? requests.noEffectError(refusal) :"
                         + " requests.outcomeUnknownError()",
                     "requests.noEffectError(refusal)"))
@@ -145,7 +133,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Scenario.EVICTED_SESSION,
             edit(
-                "internal/core/group/client/PendingRequest.java",
+                "PendingRequest",
                 "void outcomeUnknown(int attempt, long retryAt) {",
                 "void outcomeUnknown(int attempt, long retryAt) { unresolvedAttempts--;")),
         mutant(
@@ -153,7 +141,7 @@ final class SessionMutants {
                 "§8",
                 Scenario.EXPIRING_SESSIONS,
                 edit(
-                    "internal/core/group/client/RequestRetrier.java",
+                    "RequestRetrier",
                     "if (request.isPastDeadline(now)) { pending.remove(number);",
                     "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
                         + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
@@ -164,7 +152,7 @@ final class SessionMutants {
                 "§8",
                 Scenario.COMMANDS_WITHOUT_SESSION,
                 edit(
-                    "internal/core/group/client/RequestRetrier.java",
+                    "RequestRetrier",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",
                     "if (false) {"))
             .withFirstSeed(15),
@@ -172,17 +160,11 @@ final class SessionMutants {
             "a read ignores the client's own writes",
             SESSION_READS_RULE,
             Scenario.READS_OWN_WRITES,
-            edit(
-                "internal/core/group/client/ClientCommands.java",
-                "reads.recordSeen(reply.index());",
-                "")),
+            edit("ClientCommands", "reads.recordSeen(reply.index());", "")),
         mutant(
             "a read ignores the client's earlier reads",
             SESSION_READS_RULE,
             Scenario.MONOTONIC_READS,
-            edit(
-                "internal/core/group/client/ClientReads.java",
-                "recordSeen(reply.index()); request",
-                "request")));
+            edit("ClientReads", "recordSeen(reply.index()); request", "request")));
   }
 }

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 final class SliceMutants {
   private static final String ONCE = "own: each slice continues where its former owner has stopped";
   private static final String PROGRESS = "own: instances do not fight over slices";
-  private static final String HANDOVER = "internal/projection/state/SliceHandover.java";
-  private static final String POSITIONS = "internal/projection/state/SourcePositions.java";
-  private static final String OWN_SLICES = "internal/store/plugin/query/OwnSlices.java";
+  private static final String HANDOVER = "SliceHandover";
+  private static final String POSITIONS = "SourcePositions";
+  private static final String OWN_SLICES = "OwnSlices";
 
   private SliceMutants() {}
 

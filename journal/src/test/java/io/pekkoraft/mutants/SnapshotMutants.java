@@ -22,7 +22,7 @@ final class SnapshotMutants {
             "own: one group leaves memory for the others",
             Scenario.SHARED_MEMORY,
             edit(
-                "internal/core/raft/peer/PeerSnapshots.java",
+                "PeerSnapshots",
                 "available() / 4 * (failedAtNanos.isPresent() ? 2 : 3)",
                 "available()")),
         mutant(
@@ -30,23 +30,20 @@ final class SnapshotMutants {
             "own: one group leaves memory for the others",
             Scenario.SHARED_MEMORY,
             edit(
-                "internal/core/raft/peer/PeerSnapshots.java",
+                "PeerSnapshots",
                 "available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7)",
                 "available()")),
         mutant(
             "a small group has no minimum share of the memory budget",
             "own: one group leaves memory for the others",
             Scenario.SHARED_MEMORY,
-            edit(
-                "internal/core/raft/persistence/MemoryBudget.java",
-                "Math.max(sharePerPeer() / 2, MIN_CHANGE_BYTES)",
-                "0")),
+            edit("MemoryBudget", "Math.max(sharePerPeer() / 2, MIN_CHANGE_BYTES)", "0")),
         mutant(
             "all voters take their snapshots at the same interval",
             "own: snapshots are staggered",
             Scenario.STAGGERED_SNAPSHOTS,
             edit(
-                "internal/core/raft/peer/PeerSnapshots.java",
+                "PeerSnapshots",
                 "SnapshotPolicy.intervalFactor(state.id(), configuration.voters())",
                 "1")));
   }
@@ -57,48 +54,33 @@ final class SnapshotMutants {
             "one event too many is deleted from the journal after a snapshot",
             "§7",
             Scenario.SNAPSHOTS,
-            edit(
-                "internal/core/raft/persistence/EventRetention.java",
-                "return count - oldest + 1;",
-                "return count - oldest;")),
+            edit("EventRetention", "return count - oldest + 1;", "return count - oldest;")),
         mutant(
             "the round trip ignores the order of a collection that does not declare it",
             "§7",
             Scenario.ROUND_TRIP,
-            edit(
-                "internal/core/common/digest/IterationOrder.java",
-                "!IS_UNSPECIFIED.get(container.getClass()) || ",
-                "")),
+            edit("IterationOrder", "!IS_UNSPECIFIED.get(container.getClass()) || ", "")),
         mutant(
             "the round trip accepts a second instance of a singleton",
             "§7",
             Scenario.ROUND_TRIP,
-            edit(
-                "internal/core/common/digest/ReadBackComparison.java",
-                "IS_SINGLETON.get(written.getClass()) &&",
-                "false &&")),
+            edit("ReadBackComparison", "IS_SINGLETON.get(written.getClass()) &&", "false &&")),
         mutant(
             "the round trip of a large state is repeated as often as that of a small one",
             "§7",
             Scenario.ROUND_TRIP_SCHEDULE,
-            edit(
-                "internal/core/raft/feature/roundtrip/StateRoundTrips.java",
-                "stateBytes = result.bytes();",
-                "")),
+            edit("StateRoundTrips", "stateBytes = result.bytes();", "")),
         mutant(
             "the cleanup of old snapshots deletes a new one that the peer does not use yet",
             "§7",
             Scenario.SNAPSHOT_FILES,
-            edit(
-                "internal/core/raft/persistence/SnapshotWriter.java",
-                "neededIds.addAll(newSnapshots);",
-                "")),
+            edit("SnapshotWriter", "neededIds.addAll(newSnapshots);", "")),
         mutant(
                 "the log is discarded beyond the snapshot",
                 "§7",
                 Scenario.SNAPSHOTS,
                 edit(
-                    "internal/core/raft/peer/PeerSnapshots.java",
+                    "PeerSnapshots",
                     "state.discardThrough(taken.meta().position().index());",
                     "state.discardThrough(state.log().committed());"))
             .withFirstSeed(11));
@@ -111,7 +93,7 @@ final class SnapshotMutants {
                 "§7",
                 Scenario.SNAPSHOTS,
                 edit(
-                    "internal/core/raft/peer/PeerSnapshots.java",
+                    "PeerSnapshots",
                     "capturedState = applier.captureState(context.format()::freeze);",
                     "var frozen = applier.captureState(context.format()::freeze); capturedState ="
                         + " new io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState(state.log().last(),"
@@ -122,7 +104,7 @@ final class SnapshotMutants {
             "§6",
             Scenario.RESTARTED_FROM_SNAPSHOTS,
             edit(
-                "internal/core/raft/peer/PeerSnapshots.java",
+                "PeerSnapshots",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
                 "ConfigurationFormat.encode(state.groupId(), "
                     + "io.pekkoraft.admin.VersionedConfiguration.initial(io.pekkoraft.admin.Configuration.NONE))")));
@@ -135,7 +117,7 @@ final class SnapshotMutants {
                 "§7",
                 Scenario.SNAPSHOTS,
                 edit(
-                    "internal/core/raft/follower/SnapshotInstaller.java",
+                    "SnapshotInstaller",
                     "outbox.sendWhenDurable(to, reply(ack.get()))",
                     "outbox.sendNow(to, reply(ack.get()))"))
             .withFirstSeed(3),
@@ -144,7 +126,7 @@ final class SnapshotMutants {
             "Figure 13, steps 6 and 7",
             Scenario.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/core/raft/rules/log/RaftLog.java",
+                "RaftLog",
                 "if (contains(snapshot)) {",
                 "if (lastIndex().isAtLeast(snapshot.index())) {")),
         mutant(
@@ -152,26 +134,20 @@ final class SnapshotMutants {
             "§7",
             Scenario.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/core/raft/peer/PeerState.java",
+                "PeerState",
                 "new LogTruncated(position.index().next())",
                 "new LogTruncated(log.firstIndex())")),
         mutant(
                 "a follower replies to its leader before the installation of a snapshot is durable",
                 "thesis §10.2.1",
                 Scenario.SNAPSHOTS,
-                edit(
-                    "internal/core/raft/peer/PeerState.java",
-                    "compact(snapshot); raiseReplyBarrier();",
-                    "compact(snapshot);"))
+                edit("PeerState", "compact(snapshot); raiseReplyBarrier();", "compact(snapshot);"))
             .withFirstSeed(504),
         mutant(
                 "a snapshot replaces the log but not the state",
                 "§7",
                 Scenario.SNAPSHOTS,
-                edit(
-                    "internal/core/raft/peer/PeerSnapshots.java",
-                    "applier.restore(loaded.at(meta.position()));",
-                    ""))
+                edit("PeerSnapshots", "applier.restore(loaded.at(meta.position()));", ""))
             .withFirstSeed(3));
   }
 
@@ -182,7 +158,7 @@ final class SnapshotMutants {
                 "§7",
                 Scenario.SNAPSHOTS,
                 edit(
-                    "internal/core/raft/leader/FollowerCatchUp.java",
+                    "FollowerCatchUp",
                     "if (result instanceof EntriesNotRead &&"
                         + " request.index().equals(progress.next())) {",
                     "if (result instanceof EntriesNotRead) { return Optional.empty(); } if (false)"
@@ -192,33 +168,27 @@ final class SnapshotMutants {
             "a leader sends truncated entries from its journal",
             "§5.3",
             Scenario.JOURNAL_PAGE,
-            edit(
-                "internal/core/raft/persistence/PageReader.java",
-                "if (slot < entries.size()) {",
-                "if (false) {")),
+            edit("PageReader", "if (slot < entries.size()) {", "if (false) {")),
         mutant(
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
             Scenario.SNAPSHOT_UNDER_LOAD,
-            edit("internal/core/raft/leader/FollowerCatchUp.java", "retention.pin(follower);", "")),
+            edit("FollowerCatchUp", "retention.pin(follower);", "")),
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",
             Scenario.CRASHED_FOLLOWER,
             edit(
-                "internal/core/common/settings/SnapshotPolicy.java",
+                "SnapshotPolicy",
                 "(mustFreeMemory ? 1 : minEntriesFor(applied, intervalFactor))",
                 "minEntries"),
-            edit(
-                "internal/core/common/settings/SnapshotPolicy.java",
-                "return mustFreeMemory || elapsed",
-                "return elapsed")),
+            edit("SnapshotPolicy", "return mustFreeMemory || elapsed", "return elapsed")),
         mutant(
             "a leader's resend timeout runs while the leader still reads the chunks from disk",
             "§7",
             Scenario.SLOW_DISKS,
             edit(
-                "internal/core/raft/leader/LeaderSnapshots.java",
+                "LeaderSnapshots",
                 "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
                 "if (true) {")),
         mutant(
@@ -226,7 +196,7 @@ final class SnapshotMutants {
                 "§7",
                 Scenario.SNAPSHOTS,
                 edit(
-                    "internal/core/raft/rules/snapshot/SnapshotSender.java",
+                    "SnapshotSender",
                     "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"
                         + " {",
                     "if (false) {"))

@@ -16,9 +16,9 @@ final class SourceMutants {
   private static final String ONCE = "own: an envelope changes a view once";
   private static final String TYPES =
       "own: one source has all events of its types, in commit order";
-  private static final String ORDER = "internal/projection/runtime/SourceOrder.java";
-  private static final String RULES = "internal/projection/rules/EntityTypeRules.java";
-  private static final String INSTANCES = "internal/projection/rules/InstanceRules.java";
+  private static final String ORDER = "SourceOrder";
+  private static final String RULES = "EntityTypeRules";
+  private static final String INSTANCES = "InstanceRules";
 
   private SourceMutants() {}
 
@@ -53,24 +53,18 @@ final class SourceMutants {
             "source: an overtaken record of a partition counts as a repetition",
             OFFSET,
             Scenario.PARTITIONS,
-            edit(
-                "internal/projection/runtime/KnownOffsets.java",
-                "rememberJump(name, offset);",
-                "")),
+            edit("KnownOffsets", "rememberJump(name, offset);", "")),
         mutant(
             "source: a query reads only its first entity type",
             TYPES,
             Scenario.SEVERAL_FEEDS,
-            edit(
-                "internal/store/reader/FeedReader.java",
-                "query.feeds().stream()",
-                "query.feeds().stream().limit(1)")),
+            edit("FeedReader", "query.feeds().stream()", "query.feeds().stream().limit(1)")),
         mutant(
             "source: all entity types continue at one offset after a handover",
             TYPES,
             Scenario.OWN_SLICES,
             edit(
-                "internal/store/plugin/query/OwnSlices.java",
+                "OwnSlices",
                 "processedTo.get(FeedIndex.typeOf(id))",
                 "processedTo.values().iterator().next()")),
         mutant(
@@ -97,9 +91,6 @@ final class SourceMutants {
             "source: an older release commits after a type was added",
             TYPES,
             Scenario.ENTITY_TYPES,
-            edit(
-                "internal/projection/state/SliceHandover.java",
-                "&& !addsType(state, before.key(), sources)",
-                "")));
+            edit("SliceHandover", "&& !addsType(state, before.key(), sources)", "")));
   }
 }

@@ -23,48 +23,44 @@ final class StandbyMutants {
 
   private StandbyMutants() {}
 
-  private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/recovery/standby/" + type + ".java", text, replacement);
-  }
-
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
             "a standby that was killed takes its data for exact",
             CUT,
             Scenario.STANDBY,
-            in("StandbyData", "if (!note.written().includes(step.cut()))", "if (false)")),
+            edit("StandbyData", "if (!note.written().includes(step.cut()))", "if (false)")),
         mutant(
             "a standby never erases",
             ERASURE,
             Scenario.STANDBY,
-            in("StandbyErasure", "if (mark.isEmpty())", "if (true)")),
+            edit("StandbyErasure", "if (mark.isEmpty())", "if (true)")),
         mutant(
             "a standby keeps the data before a gap for ever",
             ERASURE,
             Scenario.STANDBY,
-            in("StandbyReplay", "erasure.isOverdue(data.cut().time())", "false")),
+            edit("StandbyReplay", "erasure.isOverdue(data.cut().time())", "false")),
         mutant(
             "a node finishes although it is beyond the cut",
             CUT,
             Scenario.PROMOTION,
-            in("StandbyData", "return !goal.includes(written) ||", "return false &&"),
-            in("StandbyData", "isFilled() && cut.includes(written)", "isFilled()")),
+            edit("StandbyData", "return !goal.includes(written) ||", "return false &&"),
+            edit("StandbyData", "isFilled() && cut.includes(written)", "isFilled()")),
         mutant(
             "a node applies a segment that it has found after the freeze",
             CUT,
             Scenario.PROMOTION,
-            in("Standby", "!found.equals(goal) && coordination.isFrozen()", "false")),
+            edit("Standby", "!found.equals(goal) && coordination.isFrozen()", "false")),
         mutant(
             "a restore adopts the unfinished directory of another run",
             ONE_CLUSTER,
             Scenario.LOCAL_RESTORE,
-            in("StandbyDirectory", "!found.get().run().equals(run)", "false")),
+            edit("StandbyDirectory", "!found.get().run().equals(run)", "false")),
         mutant(
             "a resumed restore accepts an empty directory in place of a finished one",
             ONE_CLUSTER,
             Scenario.LOCAL_RESTORE,
-            in(
+            edit(
                 "LocalRestore",
                 "earlier.isEmpty() || found != StandbyDirectory.State.EMPTY",
                 "true")),
@@ -72,76 +68,67 @@ final class StandbyMutants {
             "a directory that is prepared for one decision is published for another",
             ONE_CLUSTER,
             Scenario.LOCAL_RESTORE,
-            in("StandbyDirectory", "!id.equals(cluster.id())", "false")),
+            edit("StandbyDirectory", "!id.equals(cluster.id())", "false")),
         mutant(
             "a resumed restore of the newest state ignores later snapshots of machine groups",
             CUT,
             Scenario.LOCAL_RESTORE,
-            in("LocalRestore", "state.snapshots().equals(earlier.snapshots())", "true")),
+            edit("LocalRestore", "state.snapshots().equals(earlier.snapshots())", "true")),
         mutant(
             "a prepared directory is published without its databases",
             DAMAGE,
             Scenario.LOCAL_RESTORE,
-            in("StandbyDirectory", "!cluster.eventGroupsIn(id()).isEmpty()", "false")),
+            edit("StandbyDirectory", "!cluster.eventGroupsIn(id()).isEmpty()", "false")),
         mutant(
             "a promotion trusts the reports from before the freeze",
             CUT,
             Scenario.PROMOTION,
-            in("Promotion", "if (best.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
+            edit("Promotion", "if (best.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
         mutant(
             "a promotion goes on although the former cluster has resumed",
             LOSSLESS,
             Scenario.PROMOTION,
-            in("Promotion", "stops.promote(end, plan.id())", "true")),
+            edit("Promotion", "stops.promote(end, plan.id())", "true")),
         mutant(
             "locks skip their wait after a forced promotion",
             LOSSLESS,
             Scenario.PROMOTION,
-            in("Promotion", "!isForced && fencedAt.isPresent() && losses.isEmpty()", "true")),
+            edit("Promotion", "!isForced && fencedAt.isPresent() && losses.isEmpty()", "true")),
         mutant(
             "two standbys of one archive are promoted",
             LOSSLESS,
             Scenario.PROMOTION,
-            edit(
-                "internal/recovery/archive/ArchivedStops.java",
-                "id.startsWith(standby + \".\")",
-                "true")),
+            edit("ArchivedStops", "id.startsWith(standby + \".\")", "true")),
         mutant(
             "a promotion trusts the server's conditional write",
             ONE,
             Scenario.PROMOTION,
-            in("Promotion", "if (!archive.store().honorsConditionalWrites(\"\"))", "if (false)")),
+            edit("Promotion", "if (!archive.store().honorsConditionalWrites(\"\"))", "if (false)")),
         mutant(
             "a command revokes a promotion that another command relies on",
             ONE,
             Scenario.PROMOTION,
-            edit(
-                "internal/recovery/archive/ArchivedStops.java",
-                "&& decide(nameOf(id, SHARED), NO).equals(NO)",
-                "")),
+            edit("ArchivedStops", "&& decide(nameOf(id, SHARED), NO).equals(NO)", "")),
         mutant(
             "a command removes a fence that a forced command has reported",
             ONE,
             Scenario.PROMOTION,
-            edit(
-                "internal/recovery/archive/ArchivedStops.java",
-                "!text(nameOf(id, SHARED)).equals(Optional.of(NO))",
-                "true")),
+            edit("ArchivedStops", "!text(nameOf(id, SHARED)).equals(Optional.of(NO))", "true")),
         mutant(
             "a forced promotion does not fence through a corrupt archive",
             ONE,
             Scenario.PROMOTION,
-            in("Promotion", "&& stops.hasArchive()", "&& offer.state().isPresent()")),
+            edit("Promotion", "&& stops.hasArchive()", "&& offer.state().isPresent()")),
         mutant(
             "a repeated promotion does not ask the archive",
             LOSSLESS,
             Scenario.ABANDONED_PROMOTION,
-            in("Promotion", "decision.standingIn(archive)", "ArchivedStops.Standing.HOLDS")),
+            edit("Promotion", "decision.standingIn(archive)", "ArchivedStops.Standing.HOLDS")),
         mutant(
             "a node carries out a void decision",
             LOSSLESS,
             Scenario.ABANDONED_PROMOTION,
-            in(
+            edit(
                 "Standby",
                 "standingOf(takeover) == ArchivedStops.Standing.VOID",
                 "standingOf(takeover) == null")),
@@ -149,54 +136,51 @@ final class StandbyMutants {
             "a decision without a fence outlives `ctl open --force`",
             LOSSLESS,
             Scenario.ABANDONED_PROMOTION,
-            edit(
-                "internal/recovery/archive/ArchivedStops.java",
-                "|| isReopenedAfter(takeover)",
-                "")),
+            edit("ArchivedStops", "|| isReopenedAfter(takeover)", "")),
         mutant(
             "a promotion does not wait for a requested erasure",
             ERASED,
             Scenario.STANDBY,
-            in("Standby", "!hasErasedFor(decided)", "false")),
+            edit("Standby", "!hasErasedFor(decided)", "false")),
         mutant(
             "a standby that follows ignores a requested erasure",
             ERASED,
             Scenario.STANDBY,
-            in("StandbyReplay", "isFinal || applied > segment", "isFinal")),
+            edit("StandbyReplay", "isFinal || applied > segment", "isFinal")),
         mutant(
             "a promotion trusts the absence of a later note",
             ERASED,
             Scenario.PROMOTION,
-            in("Promotion", "confirmNewest()", "newest()")),
+            edit("Promotion", "confirmNewest()", "newest()")),
         mutant(
             "a promotion takes a missing note for no erasure",
             ERASED,
             Scenario.STANDBY,
-            in("Promotion", ".or(() -> Optional.of(Long.MAX_VALUE))", "")),
+            edit("Promotion", ".or(() -> Optional.of(Long.MAX_VALUE))", "")),
         mutant(
             "a node carries out a decision that the archive does not confirm",
             LOSSLESS,
             Scenario.ABANDONED_PROMOTION,
-            in("Standby", "isLossless && !coordination.isConfirmationWaived()", "false")),
+            edit("Standby", "isLossless && !coordination.isConfirmationWaived()", "false")),
         mutant(
             "a standby discards a damaged copy that may be the last one",
             "own: a standby keeps the last copy",
             Scenario.STANDBY,
-            in("Standby", "plan.end().isEmpty() && !canLoadAgain()", "false")),
+            edit("Standby", "plan.end().isEmpty() && !canLoadAgain()", "false")),
         mutant(
             "a standby does not scrub its tables",
             DAMAGE,
             Scenario.STANDBY,
-            in("Standby", "scrub.advance(replay.stores())", "false")),
+            edit("Standby", "scrub.advance(replay.stores())", "false")),
         mutant(
             "a standby is promoted without verifying its tables",
             DAMAGE,
             Scenario.STANDBY,
-            in("Standby", "scrub.runLastPass(replay.stores())", "0")),
+            edit("Standby", "scrub.runLastPass(replay.stores())", "0")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,
             Scenario.PROMOTION,
-            in("StandbyCoordination", "String.class).equals(token)", "String.class) != null")));
+            edit("StandbyCoordination", "String.class).equals(token)", "String.class) != null")));
   }
 }

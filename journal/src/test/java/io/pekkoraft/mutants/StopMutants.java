@@ -16,23 +16,19 @@ final class StopMutants {
 
   private StopMutants() {}
 
-  private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/recovery/archive/" + type + ".java", text, replacement);
-  }
-
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
             "a closed peer votes for a node that is open",
             FINAL,
             Scenario.ABSENT_AT_CLOSING,
-            edit("internal/core/group/PeerFactory.java", "gate.maySendTo(to)", "true")),
+            edit("PeerFactory", "gate.maySendTo(to)", "true")),
         mutant(
             "a closed machine group accepts commands",
             FINAL,
             Scenario.CLOSED_MACHINE,
             edit(
-                "internal/core/group/PeerFactory.java",
+                "PeerFactory",
                 "isMachineGroup ? gate::refusal : Optional::empty",
                 "Optional::empty")),
         mutant(
@@ -40,34 +36,34 @@ final class StopMutants {
             FINAL,
             Scenario.WRITER,
             edit(
-                "internal/store/writer/WriterSession.java",
+                "WriterSession",
                 "isWrite || job.request instanceof Watch && !isDrained",
                 "isWrite")),
         mutant(
             "half of a group's nodes suffice for a final segment",
             FINAL,
             Scenario.STOP_ATTEMPT,
-            in("ClosingNodes", "<= group.getValue().size()", "< group.getValue().size()")),
+            edit("ClosingNodes", "<= group.getValue().size()", "< group.getValue().size()")),
         mutant(
             "a node forgets at its restart that it is closed",
             FINAL,
             Scenario.CLOSURE,
-            in("DurableWriteGate", "storage.accept(mark);", "")),
+            edit("DurableWriteGate", "storage.accept(mark);", "")),
         mutant(
             "a node follows a stop of another location",
             FINAL,
             Scenario.CLOSURE,
-            in("DurableWriteGate", "if (!archived.has(stop))", "if (false)")),
+            edit("DurableWriteGate", "if (!archived.has(stop))", "if (false)")),
         mutant(
             "a node that resumes trusts the absence of a promotion",
             ONE,
             Scenario.CLOSURE,
-            in("ArchivedStops", "endOrThrow(stop.number());", "")),
+            edit("ArchivedStops", "endOrThrow(stop.number());", "")),
         mutant(
             "a promotion trusts the absence of `ctl open`",
             ONE,
             Scenario.CLOSURE,
-            in(
+            edit(
                 "ArchivedStops",
                 "decide(outcomeOf(end.stop()), recorded).equals(recorded)",
                 "decide(outcomeOf(end.stop()), recorded) != null")),
@@ -75,12 +71,12 @@ final class StopMutants {
             "a new stop leaves the final segment of the previous one usable",
             ONE,
             Scenario.CLOSURE,
-            in("ArchivedStops", "endOrThrow(stop.number() - 1);", "")),
+            edit("ArchivedStops", "endOrThrow(stop.number() - 1);", "")),
         mutant(
             "the end of a promotion also ends the stop",
             FINAL,
             Scenario.CLOSURE,
-            in(
+            edit(
                 "DurableWriteGate",
                 "PROMOTION_REVOKED, State.CLOSED)",
                 "PROMOTION_REVOKED, State.OPEN)")),
@@ -88,7 +84,7 @@ final class StopMutants {
             "a failed write of the mark is not repeated",
             ONE,
             Scenario.CLOSURE,
-            in(
+            edit(
                 "DurableWriteGate",
                 "storage.accept(mark);",
                 "isUnsaved = false; storage.accept(mark);")),
@@ -96,6 +92,6 @@ final class StopMutants {
             "a promotion does not look for a resumed cluster again",
             ONE,
             Scenario.CLOSURE,
-            in("ArchivedStops", "hasWon = isStillTheEnd(end) &&", "hasWon =")));
+            edit("ArchivedStops", "hasWon = isStillTheEnd(end) &&", "hasWon =")));
   }
 }

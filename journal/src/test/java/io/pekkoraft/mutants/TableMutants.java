@@ -14,10 +14,10 @@ final class TableMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String WHOLE = "own: a large change is seen wholly or not at all";
   private static final String NO_MISS = "own: a scan finds each key of its snapshot";
-  private static final String ROWS = "internal/projection/rules/ViewRowReader.java";
-  private static final String RULES = "internal/projection/rules/ProjectionRules.java";
-  private static final String CHANGE = "internal/projection/rules/ViewChange.java";
-  private static final String RANGES = "internal/store/rocksdb/EmptyRanges.java";
+  private static final String ROWS = "ViewRowReader";
+  private static final String RULES = "ProjectionRules";
+  private static final String CHANGE = "ViewChange";
+  private static final String RANGES = "EmptyRanges";
 
   private TableMutants() {}
 
@@ -27,10 +27,7 @@ final class TableMutants {
             "view: a commit passes although a range has changed",
             SERIAL,
             Scenario.OVERLAPPING_RANGES,
-            edit(
-                "internal/projection/rules/CommitRules.java",
-                "allMatch(this::isUnchanged)",
-                "allMatch(any -> true)")),
+            edit("CommitRules", "allMatch(this::isUnchanged)", "allMatch(any -> true)")),
         mutant(
                 "view: a range is checked only by the number of its rows",
                 SERIAL,
@@ -47,7 +44,7 @@ final class TableMutants {
             SERIAL,
             Scenario.OVERLAPPING_RANGES,
             edit(
-                "internal/projection/view/HandlerCall.java",
+                "HandlerCall",
                 "found.addAll(buffer.changes.find(range, limit, changes::has));",
                 "")),
         mutant(
@@ -55,25 +52,19 @@ final class TableMutants {
             SERIAL,
             Scenario.ROW_BUFFER,
             edit(
-                "internal/projection/view/HandlerCall.java",
+                "HandlerCall",
                 "isChanged(match.key()) ? valueOf(match.key()) : match.value()",
                 "valueOf(match.key())")),
         mutant(
             "view: a read does not wait while a large change is applied",
             WHOLE,
             Scenario.LARGE_CHANGES,
-            edit(
-                "internal/projection/rules/LargeChangeRules.java",
-                "return isUnfinishedIn(build);",
-                "return false;")),
+            edit("LargeChangeRules", "return isUnfinishedIn(build);", "return false;")),
         mutant(
             "view: a page has parts from before and after a large change",
             WHOLE,
             Scenario.LARGE_CHANGES,
-            edit(
-                "internal/projection/view/ViewReads.java",
-                "latest != largeChange.orElse(latest)",
-                "false")),
+            edit("ViewReads", "latest != largeChange.orElse(latest)", "false")),
         mutant(
             "view: a write passes a large change that is half applied",
             WHOLE,
@@ -86,10 +77,7 @@ final class TableMutants {
             "view: an export has the applied part of a large change",
             WHOLE,
             Scenario.LARGE_CHANGES,
-            edit(
-                "internal/projection/rules/ProjectionContent.java",
-                "whole(projection.name()) .scan(",
-                "scan(")),
+            edit("ProjectionContent", "whole(projection.name()) .scan(", "scan(")),
         mutant(
             "view: a new writer leaves a large change half applied",
             WHOLE,

@@ -25,7 +25,7 @@ final class TimerMutants {
             ONCE,
             Scenario.TIMERS,
             edit(
-                "internal/core/raft/rules/apply/Applier.java",
+                "Applier",
                 "runtime = runtime.withTimers(runtime.timers().without(timer.name()));",
                 "")),
         mutant(
@@ -33,47 +33,36 @@ final class TimerMutants {
             "own: all peers apply the same command",
             Scenario.TIMER_RULES,
             edit(
-                "internal/core/raft/rules/apply/Applier.java",
+                "Applier",
                 "TimerEntry.commandOf(entry).orElse(timer.command());",
                 "timer.command();")),
         mutant(
             "a timer fires although it was cancelled",
             ONCE,
             Scenario.TIMERS,
-            edit(
-                "internal/core/raft/rules/apply/TimerChanges.java",
-                "timers = timers.without(change.name());",
-                "")),
+            edit("TimerChanges", "timers = timers.without(change.name());", "")),
         mutant(
             "an entry fires a timer that was restarted meanwhile",
             ONCE,
             Scenario.TIMER_RESTARTED_UNDER_WAY,
             edit(
-                "internal/core/raft/rules/time/TimerTable.java",
-                ".filter(timer -> timer.startedAt().equals(entry.startedAt()))",
-                "")),
+                "TimerTable", ".filter(timer -> timer.startedAt().equals(entry.startedAt()))", "")),
         mutant(
             "the timers in a snapshot are not restored",
             ONCE,
             Scenario.TIMER_IN_SNAPSHOTS,
-            edit(
-                "internal/core/raft/persistence/RuntimeStateFormat.java",
-                "TimerTable::with",
-                "(timers, timer) -> timers")),
+            edit("RuntimeStateFormat", "TimerTable::with", "(timers, timer) -> timers")),
         mutant(
             "a leader does not schedule the check for its next timer",
             ONCE,
             Scenario.TIMER_IN_IDLE_GROUP,
-            edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
-                "if (millis < checkAtMillis) {",
-                "if (millis < 0) {")),
+            edit("LeaderTimers", "if (millis < checkAtMillis) {", "if (millis < 0) {")),
         mutant(
             "timers count by the wall clock",
             NEVER_EARLY,
             Scenario.JUMPING_WALL_CLOCKS,
             edit(
-                "internal/core/raft/peer/PeerState.java",
+                "PeerState",
                 "new ElapsedClock(setup.environment().nanoTime())",
                 "new ElapsedClock(() -> setup.environment().wallMillis().getAsLong() *"
                     + " 1_000_000)")),
@@ -82,31 +71,25 @@ final class TimerMutants {
             NEVER_EARLY,
             Scenario.SUCCESSOR_WITH_LATER_CLOCK,
             edit(
-                "internal/core/raft/rules/time/ElapsedClock.java",
+                "ElapsedClock",
                 "stampMillis = elapsedMillis;",
                 "stampMillis = Math.max(elapsedMillis, nowMillis());")),
         mutant(
             "a batch of timers includes those that are not due",
             NEVER_EARLY,
             Scenario.TIMERS,
-            edit(
-                "internal/core/raft/rules/time/TimerTable.java",
-                ".takeWhile(timer -> timer.isDue(now))",
-                "")),
+            edit("TimerTable", ".takeWhile(timer -> timer.isDue(now))", "")),
         mutant(
             "a timer ignores that its stamp was rounded down",
             NEVER_EARLY,
             Scenario.TIMER_RULES,
-            edit(
-                "internal/core/raft/rules/time/Timer.java",
-                "return deadlineMillis + 1;",
-                "return deadlineMillis;")),
+            edit("Timer", "return deadlineMillis + 1;", "return deadlineMillis;")),
         mutant(
             "an election loses the time of timers since the last stamp",
             NOT_POSTPONED,
             Scenario.FREQUENT_ELECTIONS,
             edit(
-                "internal/core/raft/leader/Replicator.java",
+                "Replicator",
                 "this.lastBatchedIndex = state.log().lastIndex();",
                 "this.lastBatchedIndex = state.log().lastIndex();"
                     + " state.log().lastStamp().ifPresent(last ->"
@@ -116,15 +99,13 @@ final class TimerMutants {
             NOT_POSTPONED,
             Scenario.FREQUENT_RESTARTS,
             edit(
-                "internal/core/raft/peer/PeerState.java",
-                "log.lastStamp().orElse(EntryTimestamp.ZERO)",
-                "EntryTimestamp.ZERO")),
+                "PeerState", "log.lastStamp().orElse(EntryTimestamp.ZERO)", "EntryTimestamp.ZERO")),
         mutant(
             "an idle leader appends no stamps for its timers",
             NOT_POSTPONED,
             Scenario.TIMER_IN_SNAPSHOTS,
             edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
+                "LeaderTimers",
                 "var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));",
                 "var nextEntryAt = dueAt;")),
         mutant(
@@ -132,7 +113,7 @@ final class TimerMutants {
             "own: timers do not hold clients up",
             Scenario.MANY_TIMERS,
             edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
+                "LeaderTimers",
                 "Math.max(MIN_BATCH, commands.pendingCount())",
                 "Integer.MAX_VALUE")));
   }
@@ -145,7 +126,7 @@ final class TimerMutants {
             rule,
             Scenario.INSTANT_AND_JUMPS,
             edit(
-                "internal/core/raft/rules/apply/TimerChanges.java",
+                "TimerChanges",
                 "Timer.Clock.WALL, deadline",
                 "Timer.Clock.ELAPSED, deadline - before.stamp().wallMillis() +"
                     + " before.stamp().elapsedMillis()")),
@@ -153,42 +134,33 @@ final class TimerMutants {
             "a leader does not notice that its wall clock has jumped past an instant",
             rule,
             Scenario.INSTANT_AND_JUMPS,
-            edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
-                "Math.min(millis, WALL_CLOCK_CHECK_MILLIS)",
-                "millis")),
+            edit("LeaderTimers", "Math.min(millis, WALL_CLOCK_CHECK_MILLIS)", "millis")),
         mutant(
             "a snapshot forgets that the deadline of a timer is an instant",
             rule,
             Scenario.INSTANT_AND_DOWNTIME,
-            edit("internal/core/raft/persistence/RuntimeStateFormat.java", " | clockBit", "")),
+            edit("RuntimeStateFormat", " | clockBit", "")),
         mutant(
             "a timer with an instant gets the timestamp of an earlier entry",
             rule,
             Scenario.TIMERS,
-            edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
-                "entry.withStamp(now)",
-                "entry")));
+            edit("LeaderTimers", "entry.withStamp(now)", "entry")));
   }
 
   private static Stream<Mutant> failures() {
     var moves = "own: leadership moves away from a failing leader's actor, and stays away";
-    var transfer = "internal/core/raft/feature/leaderactor/FailingActorTransfer.java";
+    var transfer = "FailingActorTransfer";
     return Stream.of(
         mutant(
             "a failed timer is reported although it was started again",
             "own: the status names failed timers",
             Scenario.FAILING_TIMER,
-            edit(
-                "internal/core/raft/rules/time/TimerTable.java",
-                "failures.without(name)",
-                "failures")),
+            edit("TimerTable", "failures.without(name)", "failures")),
         mutant(
             "leadership returns to a preferred leader whose actor has failed",
             moves,
             Scenario.ACTOR_FAILS_ON_PREFERRED,
-            edit("internal/core/raft/leader/TransferTargets.java", ".filter(this::isWelcome)", "")),
+            edit("TransferTargets", ".filter(this::isWelcome)", "")),
         mutant(
             "leadership rotates if its actor fails on every node",
             moves,
@@ -203,7 +175,7 @@ final class TimerMutants {
             VERSION,
             Scenario.ROLLING_DEPLOYMENT,
             edit(
-                "internal/core/raft/rules/apply/Applier.java",
+                "Applier",
                 "runtime.contextOf(index, term)",
                 "runtime.contextOf(index, term).withVersion(supportedVersion)")),
         mutant(
@@ -211,48 +183,36 @@ final class TimerMutants {
             VERSION,
             Scenario.ROLLING_DEPLOYMENT,
             edit(
-                "internal/core/raft/feature/version/LeaderVersion.java",
+                "LeaderVersion",
                 "followers.all().keySet().stream().mapToInt",
                 "state.otherVoters().stream().mapToInt")),
         mutant(
             "the machine version of a member that is down counts",
             VERSION,
             Scenario.EARLY_ROLLBACK,
-            edit(
-                "internal/core/raft/feature/version/LeaderVersion.java",
-                "answering.contains(follower)",
-                "true")),
+            edit("LeaderVersion", "answering.contains(follower)", "true")),
         mutant(
             "a peer goes on applying after its machine version is exceeded",
             VERSION,
             Scenario.OUTDATED_APPLIER,
-            edit(
-                "internal/core/raft/rules/apply/Applier.java",
-                "if (version > supportedVersion) {",
-                "if (version < 0) {")),
+            edit("Applier", "if (version > supportedVersion) {", "if (version < 0) {")),
         mutant(
             "a peer loads a snapshot of a newer machine version",
             VERSION,
             Scenario.NEWER_SNAPSHOT,
             edit(
-                "internal/core/raft/persistence/SnapshotContent.java",
+                "SnapshotContent",
                 "runtime.version() > supportedVersion",
                 "runtime.version() < 0")),
         mutant(
             "a peer with an old machine version becomes a voter",
             VERSION,
             Scenario.OUTDATED_VOTER,
-            edit(
-                "internal/core/raft/leader/LeaderMembership.java",
-                "catchingUp.keySet().forEach(this::requireFit);",
-                "")),
+            edit("LeaderMembership", "catchingUp.keySet().forEach(this::requireFit);", "")),
         mutant(
             "a new group begins with machine version 1",
             VERSION,
             Scenario.VERSION_OF_NEW_GROUP,
-            edit(
-                "internal/core/raft/feature/version/LeaderVersion.java",
-                "return isFounding &&",
-                "return false &&")));
+            edit("LeaderVersion", "return isFounding &&", "return false &&")));
   }
 }

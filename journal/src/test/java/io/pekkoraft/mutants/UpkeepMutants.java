@@ -15,9 +15,8 @@ final class UpkeepMutants {
   private static final String KEPT = "own: a sound replica, or the last copy, is never given up";
   private static final String DEADLINE = "own: deleted data leaves all files within its deadline";
 
-  private static final String SCRUB = "internal/store/scrub/";
-  private static final String PASS = "internal/ops/erasure/ErasurePass.java";
-  private static final String REPLICA_PASS = "internal/ops/erasure/ReplicaPass.java";
+  private static final String PASS = "ErasurePass";
+  private static final String REPLICA_PASS = "ReplicaPass";
 
   private UpkeepMutants() {}
 
@@ -31,26 +30,23 @@ final class UpkeepMutants {
             "the scrub ignores the checksum of a table",
             FOUND,
             Scenario.UNREAD_DAMAGE,
-            edit(SCRUB + "TableScan.java", "files.verify(table);", "")),
+            edit("TableScan", "files.verify(table);", "")),
         mutant(
             "an outvoted replica goes on",
             FOUND,
             Scenario.DIVERGENCE,
-            edit(
-                SCRUB + "ReplicaComparison.java",
-                "span.verdict() == ComparisonResult.OUTVOTED",
-                "false")),
+            edit("ReplicaComparison", "span.verdict() == ComparisonResult.OUTVOTED", "false")),
         mutant(
             "an interrupted comparison continues after a difference",
             FOUND,
             Scenario.VOTES,
-            edit(SCRUB + "KeyCheck.java", "if (worst == ComparisonResult.SOUND) {", "if (true) {")),
+            edit("KeyCheck", "if (worst == ComparisonResult.SOUND) {", "if (true) {")),
         mutant(
             "a majority of the answers outvotes a replica",
             KEPT,
             Scenario.DIVERGENCE,
             edit(
-                SCRUB + "SpanComparison.java",
+                "SpanComparison",
                 "ComparisonResult.of(own, answers, replicas())",
                 "ComparisonResult.of(own, ofOthers, ofOthers.size())")),
         mutant(
@@ -58,7 +54,7 @@ final class UpkeepMutants {
             KEPT,
             Scenario.BUSY_SCRUB,
             edit(
-                SCRUB + "SpanComparison.java",
+                "SpanComparison",
                 "node.digest(handle, batch,",
                 "node.digest(handle, handle.lastBatch(),")),
         mutant(
@@ -66,14 +62,14 @@ final class UpkeepMutants {
             KEPT,
             Scenario.LAST_COPIES,
             edit(
-                SCRUB + "QuarantineWatch.java",
+                "QuarantineWatch",
                 "if (!hasQuorum) { return Recovery.AT_RISK;",
                 "if (!hasQuorum) { return Recovery.REFILLED;")),
         mutant(
             "outvoted files are deleted before they are released",
             KEPT,
             Scenario.QUARANTINE_WATCH,
-            edit(SCRUB + "QuarantineWatch.java", "&& !found.entry().isOutvoted()", "")));
+            edit("QuarantineWatch", "&& !found.entry().isOutvoted()", "")));
   }
 
   private static Stream<Mutant> ofErasure() {
@@ -87,7 +83,7 @@ final class UpkeepMutants {
             "an erasure waits for a follower beyond its deadline",
             DEADLINE,
             Scenario.FOLLOWER_IS_DOWN,
-            edit("internal/ops/erasure/ErasureSchedule.java", "return Patience.NONE;", "")),
+            edit("ErasureSchedule", "return Patience.NONE;", "")),
         mutant(
             "an erasure rewrites the batches that a checkpoint retains",
             DEADLINE,
@@ -112,10 +108,7 @@ final class UpkeepMutants {
             "a requested erasure waits for the lease of an abandoned checkpoint",
             DEADLINE,
             Scenario.REQUEST_AND_ABANDONED_CHECKPOINT,
-            edit(
-                "internal/ops/erasure/OldCheckpoint.java",
-                "patience.endsStalledCopies()",
-                "false")),
+            edit("OldCheckpoint", "patience.endsStalledCopies()", "false")),
         mutant(
             "a requested erasure waits for a stalled copy",
             DEADLINE,
@@ -135,17 +128,11 @@ final class UpkeepMutants {
             "a replica that leaves a node leaves no mark",
             DEADLINE,
             Scenario.MOVED_REPLICA,
-            edit(
-                "internal/store/replica/NodeStore.java",
-                "dropped::add",
-                "(mark, mayHaveMissed) -> {}")),
+            edit("NodeStore", "dropped::add", "(mark, mayHaveMissed) -> {}")),
         mutant(
             "a requested erasure stays confirmed after a new copy",
             DEADLINE,
             Scenario.REQUEST_AND_COPY,
-            edit(
-                "internal/ops/erasure/ErasureJob.java",
-                "it.containsAll(ErasurePass.holdings(node))",
-                "true")));
+            edit("ErasureJob", "it.containsAll(ErasurePass.holdings(node))", "true")));
   }
 }

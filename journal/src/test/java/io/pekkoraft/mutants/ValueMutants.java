@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 final class ValueMutants {
   private static final String SAME = "own: a value is read back as it was written";
   private static final String FOUND = "own: a state that does not survive serialization is found";
-  private static final String MODULE = "internal/core/common/jackson/PlainValuesModule.java";
-  private static final String COMPARISON = "internal/core/common/digest/ReadBackComparison.java";
+  private static final String MODULE = "PlainValuesModule";
+  private static final String COMPARISON = "ReadBackComparison";
 
   private ValueMutants() {}
 
@@ -28,10 +28,7 @@ final class ValueMutants {
             "a record is written without the getter that is its type id",
             SAME,
             Scenario.STORED_VALUES,
-            edit(
-                "internal/core/common/jackson/RecordGetters.java",
-                "ofClass.includes(writer)",
-                "false")),
+            edit("RecordGetters", "ofClass.includes(writer)", "false")),
         mutant(
             "a renamed field is read as its default value",
             SAME,
@@ -59,9 +56,6 @@ final class ValueMutants {
             "a value in a large state stays unchecked while the group is quiet",
             FOUND,
             Scenario.ROUND_TRIP_SCHEDULE,
-            edit(
-                "internal/core/raft/feature/roundtrip/StateRoundTrips.java",
-                "snapshots.renew();",
-                "")));
+            edit("StateRoundTrips", "snapshots.renew();", "")));
   }
 }

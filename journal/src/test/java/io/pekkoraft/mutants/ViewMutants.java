@@ -14,13 +14,13 @@ final class ViewMutants {
   private static final String FOLD = "own: a view is the fold of the events up to its offsets";
   private static final String INDEX = "own: a complete index has exactly the rows of its view";
   private static final String SKIPS = "own: a projection lists what it skips, or is incomplete";
-  private static final String SKIP_RULES = "internal/projection/rules/SkipRules.java";
-  private static final String OFFSETS = "internal/projection/runtime/KnownOffsets.java";
+  private static final String SKIP_RULES = "SkipRules";
+  private static final String OFFSETS = "KnownOffsets";
   private static final String BESIDE = "own: work beside the events never stops the events";
   private static final String RETIRED =
       "own: deleted events wait for each instance that is not retired, visibly";
-  private static final String ROW_CODEC = "internal/projection/view/RowCodec.java";
-  private static final String COMMITS = "internal/projection/rules/CommitRules.java";
+  private static final String ROW_CODEC = "RowCodec";
+  private static final String COMMITS = "CommitRules";
 
   private ViewMutants() {}
 
@@ -85,54 +85,45 @@ final class ViewMutants {
             FOLD,
             Scenario.RIVAL_INSTANCES,
             edit(
-                "internal/projection/view/RowBuffer.java",
+                "RowBuffer",
                 "if (thrown.isPresent()) {",
                 "if (thrown.isPresent()) { changes.putAll(call.changes);")),
         mutant(
             "projection: the skip of a view is not recorded",
             SKIPS,
             Scenario.SKIPPING_RIVALS,
-            edit(
-                "internal/projection/runtime/ViewProcessing.java",
-                "run.skips.addEach(skipped, skip.get());",
-                "")),
+            edit("ViewProcessing", "run.skips.addEach(skipped, skip.get());", "")),
         mutant(
             "projection: an event is skipped with the part that has the same offset",
             SKIPS,
             Scenario.INTAKE,
-            edit(
-                "internal/projection/runtime/EnvelopeTracker.java",
-                "it.ofEarlier() != offset",
-                "true")),
+            edit("EnvelopeTracker", "it.ofEarlier() != offset", "true")),
         mutant(
             "projection: a run with many pending envelopes counts as idle",
             FOLD,
             Scenario.INTAKE,
             edit(
-                "internal/projection/runtime/EnvelopeTracker.java",
+                "EnvelopeTracker",
                 "lastCommitted.get() >= lastAccepted.get()",
                 "pending.isEmpty()")),
         mutant(
             "projection: the skip of a handler is not recorded",
             SKIPS,
             Scenario.SKIPPING_RIVALS,
-            edit(
-                "internal/projection/runtime/HandlerProcessing.java",
-                "run.skips.add(one, it)",
-                "{}")),
+            edit("HandlerProcessing", "run.skips.add(one, it)", "{}")),
         mutant(
             "projection: a view passes an unreadable event without a record",
             SKIPS,
             Scenario.UNREADABLE_EVENT,
             edit(
-                "internal/projection/view/ViewWriter.java",
+                "ViewWriter",
                 "offsets, skips, Optional.of(transaction)",
                 "offsets, List.of(), Optional.of(transaction)")),
         mutant(
             "projection: a skip is recorded before an offset passes it",
             SKIPS,
             Scenario.UNREADABLE_EVENT,
-            edit("internal/projection/runtime/RunSkips.java", "it.getKey() <= reached", "true")),
+            edit("RunSkips", "it.getKey() <= reached", "true")),
         mutant(
             "projection: a skip beyond the bound of the list is forgotten",
             SKIPS,
@@ -148,17 +139,14 @@ final class ViewMutants {
             "own: a strategy skips an envelope only for a fault of its own",
             Scenario.RECOVERY_RULE,
             edit(
-                "internal/projection/runtime/RecoveryRule.java",
+                "RecoveryRule",
                 "noneMatch(RecoveryRule::isFaultOfOthers)",
                 "noneMatch(any -> false)")),
         mutant(
             "projection: a commit of an earlier generation passes",
             FOLD,
             Scenario.MISSED_REBUILD,
-            edit(
-                "internal/projection/rules/ProjectionRules.java",
-                "!build.is(commit.buildNumber())",
-                "false")),
+            edit("ProjectionRules", "!build.is(commit.buildNumber())", "false")),
         mutant(
             "projection: a repeated commit is decided anew",
             FOLD,
@@ -192,7 +180,7 @@ final class ViewMutants {
             BESIDE,
             Scenario.FAILED_BACKFILL,
             edit(
-                "internal/projection/runtime/ProjectionRun.java",
+                "ProjectionRun",
                 "onExecutor(() -> upkeep(state))",
                 "failingRun(onExecutor(() -> upkeep(state)))")),
         mutant(
@@ -214,24 +202,18 @@ final class ViewMutants {
             "index: a corrected release does not fill a failed index",
             INDEX,
             Scenario.FAILED_INDEX_RULES,
-            edit(
-                "internal/projection/rules/RegistrationRules.java",
-                "ids.stream().anyMatch(view.indexes()::hasFailed)",
-                "false")),
+            edit("RegistrationRules", "ids.stream().anyMatch(view.indexes()::hasFailed)", "false")),
         mutant(
             "retire: an instance that starts again stays retired",
             RETIRED,
             Scenario.RETIREMENT_RULES,
-            edit(
-                "internal/projection/rules/InstanceRules.java",
-                "before.withGivenUp(false)",
-                "before")),
+            edit("InstanceRules", "before.withGivenUp(false)", "before")),
         mutant(
             "retire: a late request retires an instance that has started again",
             RETIRED,
             Scenario.RETIREMENT_RULES,
             edit(
-                "internal/projection/rules/InstanceRules.java",
+                "InstanceRules",
                 "state.offsetOf(request.key()).revision() != request.basedOn()",
                 "false")),
         mutant(
@@ -239,25 +221,17 @@ final class ViewMutants {
             RETIRED,
             Scenario.RETIREMENT_RULES,
             edit(
-                "internal/projection/state/SourcePositions.java",
-                "it -> types.contains(it.feed().inAllSlices())",
-                "it -> false")),
+                "SourcePositions", "it -> types.contains(it.feed().inAllSlices())", "it -> false")),
         mutant(
             "retire: a view that lacks the events of a retired instance counts as complete",
             FOLD,
             Scenario.RETIRED_INSTANCE,
-            edit(
-                "internal/projection/admin/DeletionDiagnosis.java",
-                "lacksEvents ? Gap.ACCEPTED : Gap.NONE",
-                "Gap.NONE")),
+            edit("DeletionDiagnosis", "lacksEvents ? Gap.ACCEPTED : Gap.NONE", "Gap.NONE")),
         mutant(
             "retire: the status has no problem while a stopped instance holds deletions",
             RETIRED,
             Scenario.RETIRED_INSTANCE,
-            edit(
-                "internal/projection/admin/ProjectionProblems.java",
-                "status.heldBack().isEmpty() || idle.isEmpty()",
-                "true")),
+            edit("ProjectionProblems", "status.heldBack().isEmpty() || idle.isEmpty()", "true")),
         mutant(
             "projection: a reservation holds no other instance back",
             "own: each instance of a projection makes progress",
@@ -267,13 +241,13 @@ final class ViewMutants {
             "projection: a commit may precede its events in the order",
             "own: a restored view is not ahead of the restored events",
             Scenario.VIEW_WITH_SLOW_CLOCK,
-            edit("internal/core/transport/node/ClockedCalls.java", "node.clock().latest()", "0")),
+            edit("ClockedCalls", "node.clock().latest()", "0")),
         mutant(
             "projection: an offset is stored although its handler has failed",
             "own: a projection processes each event at least once",
             Scenario.RIVAL_INSTANCES,
             edit(
-                "internal/projection/runtime/HandlerProcessing.java",
+                "HandlerProcessing",
                 "Optional.ofNullable(ExceptionCauses.unwrapped(failure))",
                 "Optional.empty()")));
   }

@@ -13,17 +13,17 @@ import java.util.stream.Stream;
 final class WaitMutants {
   private static final String OWN_WRITE = "own: a read that has waited sees its write";
   private static final String LAG = "own: a lag of 0 means that a projection has caught up";
-  private static final String WAIT = "internal/projection/view/ViewWait.java";
-  private static final String GOAL = "internal/projection/state/WaitGoal.java";
-  private static final String RULES = "internal/projection/rules/WaitRules.java";
-  private static final String HELD = "internal/store/writer/HeldWaits.java";
-  private static final String DELAY = "internal/projection/runtime/CollectionDelay.java";
-  private static final String READER = "internal/store/reader/FeedReader.java";
+  private static final String WAIT = "ViewWait";
+  private static final String GOAL = "WaitGoal";
+  private static final String RULES = "WaitRules";
+  private static final String HELD = "HeldWaits";
+  private static final String DELAY = "CollectionDelay";
+  private static final String READER = "FeedReader";
   private static final String COLLECTS = "own: a view that no reader waits for commits in batches";
   private static final String BOUNDED = "own: a pause delays no waiting reader, and no event twice";
   private static final String RELEASED = "own: a wait ends as soon as its view has passed it";
   private static final String CHEAP = "own: waiting readers do not slow a view down";
-  private static final String BACKLOG = "internal/store/SourceBacklog.java";
+  private static final String BACKLOG = "SourceBacklog";
 
   private WaitMutants() {}
 
@@ -98,10 +98,7 @@ final class WaitMutants {
             "wait: a deposed leader answers",
             OWN_WRITE,
             Scenario.HELD_WAITS,
-            edit(
-                "internal/store/writer/WriterSession.java",
-                "confirmations.confirmAndDecide(job);",
-                "decider.decide(job);")),
+            edit("WriterSession", "confirmations.confirmAndDecide(job);", "decider.decide(job);")),
         mutant(
             "wait: the commit that overtakes its decision is lost",
             RELEASED,
@@ -133,20 +130,20 @@ final class WaitMutants {
             CHEAP,
             Scenario.VIEW_WAITS_IN_ONE_GROUP,
             edit(
-                "internal/store/schema/BacklogScanner.java",
+                "BacklogScanner",
                 "lastOffset(index, name, searchedTo, to).orElse(searchedTo)",
                 "searchedTo")),
         mutant(
             "pause: the first event of a page gets a commit of its own",
             COLLECTS,
             Scenario.COLLECTING_VIEW,
-            edit("internal/projection/runtime/ViewProcessing.java", "steps.size() == 1", "false")),
+            edit("ViewProcessing", "steps.size() == 1", "false")),
         mutant(
             "pause: a node goes on watching while all its queries pause",
             COLLECTS,
             Scenario.LIVE_QUERIES,
             edit(
-                "internal/store/reader/GroupWatch.java",
+                "GroupWatch",
                 "allMatch(cursor -> cursor.reader.isPaused())",
                 "allMatch(cursor -> false)")),
         mutant(
@@ -181,7 +178,7 @@ final class WaitMutants {
             "wait: a view adds a tag whose events it has passed",
             OWN_WRITE,
             Scenario.VIEW_WAITS,
-            edit("internal/projection/view/GapDetector.java", "passedTo <= neededAfter", "true")),
+            edit("GapDetector", "passedTo <= neededAfter", "true")),
         mutant(
             "wait: it ends at the last offset of the group that has written least recently",
             OWN_WRITE,
@@ -196,9 +193,6 @@ final class WaitMutants {
             "lag: a search that gives up reports that nothing waits",
             LAG,
             Scenario.BACKLOGS,
-            edit(
-                "internal/store/schema/BacklogScanner.java",
-                "timestamp = OptionalLong.of(0);",
-                "return false;")));
+            edit("BacklogScanner", "timestamp = OptionalLong.of(0);", "return false;")));
   }
 }
