@@ -217,6 +217,11 @@ final class SimulatedCommand<R> {
     }
 
     @Override
+    public boolean cachesAbsentNames() {
+      return store.cachesAbsentNames();
+    }
+
+    @Override
     public OptionalLong size(String name) {
       return request(() -> store.size(name));
     }

@@ -550,6 +550,33 @@ class StoredFormatsTest {
     assertContent("data", 142, StoredMachines::assertContinued);
   }
 
+  @Test
+  @DisplayName("a restore repeats an erasure from before the upgrade is finalized")
+  void erasureBeforeFinalizing() throws Exception {
+    unzip(RELEASES.resolve("0.4.0.zip"));
+    var archive = directory.resolve("own-archive");
+    Instant before;
+    try (var app = new Application(directory, "data", archive)) {
+      app.awaitArchived();
+      before = Instant.now();
+      app.awaitArchived();
+      var stored = RaftStore.get(app.system).storedEntities();
+      await(stored.erase("State|1", TIMEOUT, Set.of("balances", "fillers")));
+      assertThat(Node.get(app.system).placement().formatVersion())
+          .isLessThan(FormatVersions.OF_0_5_0);
+    }
+
+    var restore =
+        "backup restore @own-archive @new --without-group locks,reminders --time " + before;
+    assertFails(restore, "balances, fillers");
+    run(restore + " --even-if-erased").exits(0);
+
+    try (var app = new Application(directory, "new", "off")) {
+      assertThat(await(app.states(STATES).getObject("State|1")).value()).isEmpty();
+      assertThat(app.events("Note|700")).isNotEmpty();
+    }
+  }
+
   private void unzipRelease(Path release) throws IOException {
     unzip(release);
     formatOfRelease = FormatMarker.check(directory.resolve("data")).orElseThrow().version();

@@ -17,17 +17,20 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
+import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.store.BitFlips;
 import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.replica.StoreDamage;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import io.pekkoraft.store.javadsl.Backups;
@@ -183,6 +186,27 @@ class ArchiveInDirectoryTest {
     awaitArchived(systems.start("new", archiving() + ONE_GROUP));
   }
 
+  @Test
+  @DisplayName("a new cluster with the location of another one is not ready, and rejects writes")
+  void newWithForeignLocation() throws Exception {
+    awaitArchived(systems.start("data", archiving() + ONE_GROUP));
+
+    var node = systems.start("new", archiving() + ONE_GROUP);
+
+    awaitValue(
+        () -> await(Health.get(node).ready()).toString(), it -> it.contains("has no backup"));
+    var client = Node.get(node).client();
+    var append = TestEvents.append(ID, 1, 1);
+    awaitValue(
+        () ->
+            await(client.ask(append, Duration.ofMillis(500)).handle((_, failure) -> "" + failure)),
+        it -> it.contains("has no backup") && it.contains("pekko-raft.archive.location"));
+    var own = Node.get(node).archive().orElseThrow();
+    assertThatThrownBy(() -> await(own.orderlyStop().open(/* isForced= */ true)))
+        .hasMessageContaining("belongs to another cluster");
+    assertThat(archive.resolve("reopenings")).doesNotExist();
+  }
+
   /** A system whose start has failed releases its directory in the background. */
   private Optional<ActorSystem<Void>> startUnlessLocked() {
     try {
@@ -232,10 +256,13 @@ class ArchiveInDirectoryTest {
     Files.move(directory.resolve("data"), directory.resolve("moved"));
 
     var node = systems.start("moved", archiving());
-    await(Notebook.write(node, ID, "b"));
     awaitProblem(node, "other node names or paths");
+    var gate = PeerRegistry.get(node).gate();
+    awaitUntil(() -> gate.refusal().isPresent());
 
     assertThat(await(RaftStore.get(node).backups().claimArchive()).newest()).isPresent();
+    awaitUntil(() -> gate.refusal().isEmpty());
+    await(Notebook.write(node, ID, "b"));
     awaitArchived(node);
     assertThat(restored(Optional.empty())).isEqualTo("ab");
   }

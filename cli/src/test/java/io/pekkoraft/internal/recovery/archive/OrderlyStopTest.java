@@ -120,21 +120,27 @@ class OrderlyStopTest {
     for (var name : NODES) {
       nodes.kill(name);
     }
-    // Without its marks, the new cluster starts with the former location, like any other cluster.
+    // Without its marks, the new cluster starts with the former location, but rejects writes.
     for (var name : NODES) {
       Files.delete(
           directory.resolve("standby/" + name + "/" + RestoredLocationCheck.RESTORED_FROM));
     }
     start("standby");
-    write(5);
+    awaitValue(() -> ctl("status").out(), it -> it.contains("Closed for writes: n1, n2, n3"));
     assertThat(ctl("open --force").exits(1).err()).contains("was closed by another cluster");
     assertThat(stops.promotion()).as("what keeps the former cluster closed").isPresent();
+
+    for (var name : NODES) {
+      nodes.kill(name);
+    }
+    nodes.configure("pekko-raft.archive.location = off");
+    start("standby");
+    write(5);
 
     // The shutdown of all nodes has archived the second event and the second command.
     for (var name : NODES) {
       nodes.kill(name);
     }
-    nodes.configure("pekko-raft.archive.location = off");
     start("restored");
     write(3);
   }

@@ -22,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +42,10 @@ public final class DirectoryStore implements ObjectStore {
    * The number of files that a listing reads in one call, so that a large folder has enough time.
    */
   private static final int PAGE_FILES = 1000;
+
+  /** The file systems that only one machine mounts. Any other type may be a network client. */
+  private static final Pattern LOCAL_TYPES =
+      Pattern.compile("(?i)ext[234]|xfs|btrfs|zfs|f2fs|tmpfs|overlay|apfs|hfs|ntfs|refs");
 
   private final Path root;
   private final CallTimeout timeout;
@@ -129,6 +134,11 @@ public final class DirectoryStore implements ObjectStore {
     }
     Files.delete(link);
     return true;
+  }
+
+  @Override
+  public boolean cachesAbsentNames() {
+    return !LOCAL_TYPES.matcher(call("", () -> Files.getFileStore(root).type())).matches();
   }
 
   @Override

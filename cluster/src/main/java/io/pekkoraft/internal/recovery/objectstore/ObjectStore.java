@@ -104,6 +104,11 @@ public interface ObjectStore extends AutoCloseable {
     return Arrays.equals(stored, first);
   }
 
+  /** Returns true if a read may miss an object that another machine has just created. */
+  default boolean cachesAbsentNames() {
+    return false;
+  }
+
   /** Returns the size of an object in bytes, or empty if the object does not exist. */
   OptionalLong size(String name);
 

@@ -17,7 +17,6 @@ import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.State;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.archive.ErasureRecord;
-import io.pekkoraft.internal.recovery.archive.ErasureRecords;
 import io.pekkoraft.internal.store.client.EventClient;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -230,8 +229,7 @@ public final class ClusterErasure {
             noteInArchive(
                 call.id(),
                 new ErasureReport(report.nodes(), outcome.unchecked(), /* hasOutcome= */ true),
-                Optional.of(outcome.record())
-                    .filter(it -> placement.formatVersion() >= ErasureRecords.FIRST_FORMAT)))
+                Optional.of(outcome.record())))
         .exceptionally(failure -> {
           var detail =
               "The result of the erasure can't be read: " + ExceptionCauses.reasonOf(failure);

@@ -208,7 +208,8 @@ public final class ArchiveNode {
             environment,
             segments.schedule(),
             segments.mailbox(),
-            this::onNewGeneration);
+            this::onNewGeneration,
+            new ForeignArchiveGuard(refusal -> orderlyStop().setForeignArchive(refusal)));
     this.backgroundTasks =
         new BackgroundTasks(
             archive, cluster, archiver, settings, environment, bases.schedule(), throttle());
@@ -224,7 +225,6 @@ public final class ArchiveNode {
             throttle());
 
     system.classicSystem().registerOnTermination((Runnable) this::endWork);
-    ready.thenRun(this::startJobs);
     this.orderlyStop =
         new OrderlyStop(
             system,
@@ -234,6 +234,7 @@ public final class ArchiveNode {
             archiver::hasSeenSegment,
             this::archiveAll,
             threads);
+    ready.thenRun(this::startJobs);
     orderlyStop.joinShutdown(ready.toCompletableFuture());
     if (Placement.hasDataDir(system)) {
       var started = ready.toCompletableFuture();
@@ -417,9 +418,10 @@ public final class ArchiveNode {
     }
     return CompletableFuture.runAsync(
         () -> {
-          OperatorNotes.addErasure(archive);
+          var confirmed = archiver.status().confirmed().map(it -> it.end().segment());
+          OperatorNotes.addErasure(archive, confirmed.orElse(0L));
           record.ifPresent(new ErasureRecords(archive)::add);
-          // A planned promotion may have read the notes already, and not be visible here yet.
+          // The promotion by a tool of version 0.4.0 does not close the records.
           if (PeerRegistry.get(system).gate().refusal().isPresent()) {
             throw archive.refused(
                 "may have a promoted standby that still has the data, because this cluster is"
@@ -513,6 +515,22 @@ public final class ArchiveNode {
         new ArchiveHealth.Times(
             Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000),
             Duration.ofNanos(clock.nanoTime() - startedNanos)));
+  }
+
+  /**
+   * Rejects the recovery of a lost quorum while this node has the archive location that it has used
+   * before. A recovered group has a new id, so the {@link ForeignArchiveGuard} would stop the
+   * cluster's writes before the recovery has paused the projections.
+   */
+  public void requireUnusedLocation() {
+    if (archiver.hasSeenSegment()) {
+      throw new IllegalArgumentException(
+          "A recovered cluster can't continue the archive in ["
+              + archive.store()
+              + "], and would not be backed up. Nothing was changed. Restart the remaining nodes"
+              + " with pekko-raft.archive.location = \"NEW-LOCATION\", and run `pekko-raft"
+              + " recover` again.");
+    }
   }
 
   /**

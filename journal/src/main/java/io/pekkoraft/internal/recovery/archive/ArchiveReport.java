@@ -24,6 +24,8 @@ import java.util.Optional;
  * @param isWriting true if the node is the archiver and has written {@code lastSeen} itself
  * @param problem the reason why the node's last attempt to write to the archive failed
  * @param periods empty if the node runs version 0.4.0
+ * @param isEstablished whether the cluster has been running ever since it had a working archive.
+ *     Empty if the node runs version 0.4.0
  */
 record ArchiveReport(
     String location,
@@ -32,15 +34,18 @@ record ArchiveReport(
     @JsonProperty("writer") Optional<String> archiverId,
     boolean isWriting,
     Optional<Problem> problem,
-    Optional<ArchivePeriods> periods) {
+    Optional<ArchivePeriods> periods,
+    Optional<Boolean> isEstablished) {
 
   /**
    * Describes why a round of the archiver failed.
    *
    * @param isRefusal true if the cluster is not allowed to write to the location, as opposed to
    *     other failures such as an unreachable location
+   * @param hasOtherOwner see {@link OwnershipCheck#hasOtherOwner}. Empty if the node runs version
+   *     0.4.0
    */
-  record Problem(String reason, boolean isRefusal) {}
+  record Problem(String reason, boolean isRefusal, Optional<Boolean> hasOtherOwner) {}
 
   static Optional<SegmentId> newestSeen(List<ArchiveReport> reports) {
     return reports.stream().flatMap(it -> it.lastSeen().stream()).max(Comparator.naturalOrder());

@@ -402,6 +402,8 @@ public record ArchivedStops(Archive archive) {
     winner.ifPresent(id -> decide(PROMOTED, id));
     revokePromotion();
     winner.ifPresent(id -> mark(nameOf(id, REVOKED)));
+    // Erasures must work again even if the object "promoted" is lost or corrupt.
+    new ErasureRecords(archive).promotions().forEach(this::revoke);
   }
 
   /**

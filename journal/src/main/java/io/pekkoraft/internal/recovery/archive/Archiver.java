@@ -117,6 +117,7 @@ final class Archiver implements BackgroundJob {
   private final RetrySchedule schedule;
   private final OwnershipCheck ownershipCheck;
   private final UploadPlanner uploads;
+  private final ForeignArchiveGuard guard;
 
   /**
    * Measures the time that this node adds to {@link ArchiveCatalog#elapsedMillis} with each
@@ -293,7 +294,8 @@ final class Archiver implements BackgroundJob {
       Environment environment,
       RetrySchedule schedule,
       Executor mailbox,
-      Runnable onNewGeneration) {
+      Runnable onNewGeneration,
+      ForeignArchiveGuard guard) {
     this.archive = archive;
     this.cluster = cluster;
     this.readLastSeen = readLastSeen;
@@ -301,6 +303,7 @@ final class Archiver implements BackgroundJob {
     this.mailbox = mailbox;
     this.onNewGeneration = onNewGeneration;
     this.schedule = schedule;
+    this.guard = guard;
     this.ownershipCheck =
         new OwnershipCheck(archive, cluster, interval, nanoTime, environment.newArchiverId());
     this.elapsed = new ElapsedTime(nanoTime, interval);
@@ -372,6 +375,7 @@ final class Archiver implements BackgroundJob {
 
   private Next onReports(List<ArchiveReport> all) {
     periods = periods.after(cluster.periods(), all, nanoTime.getAsLong());
+    guard.onReports(all);
     if (!cluster.isArchiver()) {
       endGeneration();
       followArchiver(all);
@@ -403,7 +407,11 @@ final class Archiver implements BackgroundJob {
    */
   private Next fail(Throwable error) {
     var problem =
-        new ArchiveReport.Problem(ExceptionCauses.reasonOf(error), Archive.isRefusal(error));
+        new ArchiveReport.Problem(
+            ExceptionCauses.reasonOf(error),
+            Archive.isRefusal(error),
+            Optional.of(OwnershipCheck.hasOtherOwner(error)));
+    guard.onProblem(problem);
     status = status.withProblem(Optional.of(problem).filter(it -> cluster.isArchiver()));
     if (problem.isRefusal()) {
       status = status.withRefusal((BackupException) error);
@@ -581,6 +589,7 @@ final class Archiver implements BackgroundJob {
     lastSeen.advanceTo(catalog.segmentId());
     reportedDamage().filter(it -> !it.affectsAnyChainOf(catalog)).ifPresent(this::dismiss);
     status = status.withConfirmed(catalog, nanoTime.getAsLong());
+    guard.establish();
     overriddenNanos = OptionalLong.empty();
     isUrgent = false;
     uploads.onArchiveAdvanced();
@@ -871,6 +880,7 @@ final class Archiver implements BackgroundJob {
                 now.archiverId(),
                 now.isWriting(),
                 now.problem(),
-                Optional.of(cluster.periods())));
+                Optional.of(cluster.periods()),
+                Optional.of(guard.isEstablished())));
   }
 }

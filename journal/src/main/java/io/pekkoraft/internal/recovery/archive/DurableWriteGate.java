@@ -64,6 +64,9 @@ import org.slf4j.LoggerFactory;
  * <p>An open node accepts writes even if the archive is unreachable. Every 30 seconds, it checks in
  * the background whether a standby has been promoted by force, that is, without a final segment.
  *
+ * <p>The gate is also closed while the {@link ForeignArchiveGuard} objects. That reason is not part
+ * of the {@link State}, because no standby relies on it.
+ *
  * <p>This class is not thread-safe. It is owned by a background job of the {@link OrderlyStop}.
  */
 public final class DurableWriteGate {
@@ -195,10 +198,13 @@ public final class DurableWriteGate {
   private Optional<String> problem;
 
   /**
-   * The reason why this node fails its readiness check, or empty if no promotion is recorded. The
-   * readiness check reads this field from any thread.
+   * The reason why this node fails its readiness check: a promotion, or {@link #foreignArchive}.
+   * The readiness check reads this field from any thread.
    */
   private volatile Optional<String> whyNotReady = Optional.empty();
+
+  private volatile Optional<String> whyStopped = Optional.empty();
+  private volatile Optional<String> foreignArchive = Optional.empty();
 
   /**
    * Opens or closes {@code gate} according to the saved mark.
@@ -427,13 +433,31 @@ public final class DurableWriteGate {
   private void updateGate() {
     var closedPeers = mark.stop().map(CloseAttempt::peers).orElse(List.of());
     if (state() == State.OPEN) {
-      gate.open();
+      foreignArchive.ifPresentOrElse(reason -> gate.close(reason, List.of()), gate::open);
     } else if (state().hasPromotion) {
       gate.closeAsOutdated(refusal(), closedPeers);
     } else {
       gate.close(refusal(), closedPeers);
     }
-    whyNotReady = gate.refusal().filter(it -> state().hasPromotion);
+    whyStopped = gate.refusal().filter(it -> state() != State.OPEN);
+    whyNotReady = whyStopped.filter(it -> state().hasPromotion).or(() -> foreignArchive);
+  }
+
+  /** Applies the decision of the {@link ForeignArchiveGuard}. */
+  void setForeignArchive(Optional<String> reason) {
+    foreignArchive = reason;
+    updateGate();
+    reason.ifPresent(it -> LOG.error("{}", it));
+  }
+
+  /** Returns the objection of the {@link ForeignArchiveGuard}. This method is thread-safe. */
+  Optional<String> foreignArchive() {
+    return foreignArchive;
+  }
+
+  /** Returns why a stop or a promotion has closed this node. This method is thread-safe. */
+  Optional<String> whyStopped() {
+    return whyStopped;
   }
 
   private String refusal() {
@@ -460,7 +484,8 @@ public final class DurableWriteGate {
 
   /**
    * Returns the problem that makes this node fail its readiness check once the node has found that
-   * a standby was promoted, or an empty list otherwise. This method is thread-safe.
+   * a standby was promoted or that the archive belongs to another cluster, or an empty list
+   * otherwise. This method is thread-safe.
    */
   public List<Problem> problems() {
     return whyNotReady.stream()

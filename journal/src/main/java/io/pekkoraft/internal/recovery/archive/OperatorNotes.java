@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.Optional;
@@ -72,20 +73,27 @@ public final class OperatorNotes {
    * <p>A promotion without data loss first writes its own object to the archive, and then reads the
    * notes. This method uses the opposite order: it writes the notes, and then looks for a
    * promotion. As a result, either such a promotion finds the note, or this method finds the
-   * promotion.
+   * promotion. If the promotion is not visible here yet, {@link ErasureRecords#add} finds it.
+   *
+   * @param confirmed the newest segment that this node has read, which a search may not find if
+   *     this machine has cached the absence of earlier segments
    */
-  static void addErasure(Archive archive) {
+  static void addErasure(Archive archive, long confirmed) {
     var stops = new ArchivedStops(archive);
     if (!stops.hasArchive()) {
       throw archive.damaged("it has no segment yet, or its location is not mounted");
     }
-    ofErasures(archive).add();
-    ofErasures(archive).add();
+    ofErasures(archive).add(confirmed);
+    ofErasures(archive).add(confirmed);
     if (stops.promotion().isPresent()) {
-      throw archive.refused(
-          "shows that a standby was promoted, which may still have the data. Run `pekko-raft ctl"
-              + " erase` on the promoted cluster.");
+      throw promotedWithData(archive);
     }
+  }
+
+  static BackupException promotedWithData(Archive archive) {
+    return archive.refused(
+        "shows that a standby was promoted, which may still have the data. Run `pekko-raft ctl"
+            + " erase` on the promoted cluster.");
   }
 
   /**
@@ -102,8 +110,12 @@ public final class OperatorNotes {
 
   /** Writes a note which records that the command has just run. */
   void add() {
+    add(0);
+  }
+
+  private void add(long confirmed) {
     var end = NewestSegment.search(archive);
-    long segment = end.catalog().map(it -> it.end().segment()).orElse(0L);
+    var segment = Math.max(confirmed, end.catalog().map(it -> it.end().segment()).orElse(0L));
     var note = new Note(count(), segment, end.damage().isEmpty());
     do {
       note = new Note(note.number() + 1, segment, note.isExact());

@@ -142,6 +142,10 @@ public final class OrderlyStop {
     return durableGate.check(stops, hasUsedArchive);
   }
 
+  void setForeignArchive(Optional<String> refusal) {
+    gateJob.execute(() -> durableGate.setForeignArchive(refusal));
+  }
+
   // The commands ctl close and ctl open.
 
   /**
@@ -178,6 +182,10 @@ public final class OrderlyStop {
               if (!isOwnArchive) {
                 requireNoOtherClusterClosed();
               }
+              var foreign = durableGate.foreignArchive();
+              if (foreign.isPresent()) {
+                throw new BackupException(BackupException.Reason.REFUSED, foreign.get());
+              }
               resume(isForced);
             },
             threads)
@@ -211,8 +219,8 @@ public final class OrderlyStop {
       throw stops
           .archive()
           .refused(
-              "was closed by another cluster, or by its standby. This cluster accepts writes, and"
-                  + " this node has never used that archive, so nothing was changed. Give this"
+              "was closed by another cluster, or by its standby. This cluster has not been closed,"
+                  + " and this node has never used that archive, so nothing was changed. Give this"
                   + " cluster a new pekko-raft.archive.location.");
     }
   }
@@ -358,7 +366,7 @@ public final class OrderlyStop {
     private Report report() {
       var peers = allPeers().filter(it -> placement.nodeOf(it).equals(ownAddress())).toList();
       var now = released.isDone() ? Progress.LEAVING : progress;
-      return new Report(ownAddress().map(Address::toString), peers, now, gate.refusal());
+      return new Report(ownAddress().map(Address::toString), peers, now, durableGate.whyStopped());
     }
 
     private CompletionStage<Report> onClose(CloseAttempt stop) {

@@ -71,6 +71,16 @@ final class OwnershipCheck {
           + " disks has run, or a clock was wrong."
           + ADVICE;
 
+  private static final String NOT_COMPARABLE =
+      "may have been written by a copy of this cluster: this cluster can no longer compare"
+          + " the newest archived writes with its own writes."
+          + ADVICE;
+
+  /** The cause that marks a refusal for {@link #hasOtherOwner}. */
+  private static final class OtherOwner extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+
   private final Archive archive;
   private final ArchivedCluster cluster;
   private final Duration quietTime;
@@ -134,7 +144,14 @@ final class OwnershipCheck {
    *     this node
    */
   CompletableFuture<Evidence> collect(List<ArchiveReport> reports) {
-    return compare(NewestSegment.searchFrom(ArchiveReport.newestSeen(reports), archive), reports);
+    NewestSegment end;
+    try {
+      end = NewestSegment.searchFrom(ArchiveReport.newestSeen(reports), archive);
+    } catch (BackupException e) {
+      // The search refuses only a format version that this cluster can't have written.
+      throw Archive.isRefusal(e) ? ofOtherOwner(e) : e;
+    }
+    return compare(end, reports);
   }
 
   /**
@@ -225,7 +242,8 @@ final class OwnershipCheck {
     if (objection.isEmpty()) {
       return found.orElse(ArchiveCatalog.empty(evidence.positions()));
     } else if (!isOverridden) {
-      throw archive.refused(objection.get());
+      var refusal = archive.refused(objection.get());
+      throw showsOtherOwner(evidence) ? ofOtherOwner(refusal) : refusal;
     }
     // The operator has overridden the check. If a clone appears to have written to the archive,
     // continue from the last segment that this cluster has seen, so that the next catalog leaves
@@ -247,14 +265,35 @@ final class OwnershipCheck {
         .withOverrides(overrides.max().orElse(0) + 1);
   }
 
+  private boolean showsOtherOwner(Evidence evidence) {
+    var reports = evidence.reports();
+    return checkNothingLost(evidence.found(), ArchiveReport.newestSeen(reports)).isEmpty()
+        && (evidence.foreignHistory().filter(it -> !it.equals(NOT_COMPARABLE)).isPresent()
+            || checkDisksNotMoved(reports).isPresent()
+            || advances > 1);
+  }
+
+  private static BackupException ofOtherOwner(BackupException refusal) {
+    return new BackupException(refusal.reason(), refusal.getMessage(), new OtherOwner());
+  }
+
+  /**
+   * Returns true if an error is a refusal with evidence of another cluster, as opposed to a refusal
+   * that an outage of the storage can cause.
+   */
+  static boolean hasOtherOwner(Throwable error) {
+    return error.getCause() instanceof OtherOwner;
+  }
+
   /**
    * Returns the error for an archive with different group ids (case 1 in the class comment). An
    * operator cannot override this error.
    */
   static BackupException belongsToAnotherCluster(Archive archive) {
-    return archive.refused(
-        "belongs to another cluster, or to this one before a restore or a recovery. Set"
-            + " pekko-raft.archive.location to a new location.");
+    return ofOtherOwner(
+        archive.refused(
+            "belongs to another cluster, or to this one before a restore or a recovery. Set"
+                + " pekko-raft.archive.location to a new location."));
   }
 
   /**
@@ -309,12 +348,7 @@ final class OwnershipCheck {
   }
 
   private static Optional<String> checkKnown(ArchiveCatalog found, List<ArchiveReport> reports) {
-    return isKnown(found.segmentId(), reports)
-        ? Optional.empty()
-        : Optional.of(
-            "may have been written by a copy of this cluster: this cluster can no longer compare"
-                + " the newest archived writes with its own writes."
-                + ADVICE);
+    return isKnown(found.segmentId(), reports) ? Optional.empty() : Optional.of(NOT_COMPARABLE);
   }
 
   /**
@@ -408,10 +442,11 @@ final class OwnershipCheck {
     // Refuse only from the second new segment on. An archiver of this cluster that has just been
     // replaced may still finish one upload.
     if (advances > 1) {
-      throw archive.refused(
-          "is being written by another cluster, which runs on a copy of this cluster's disks or on"
-              + " their originals."
-              + ADVICE);
+      throw ofOtherOwner(
+          archive.refused(
+              "is being written by another cluster, which runs on a copy of this cluster's disks or"
+                  + " on their originals."
+                  + ADVICE));
     } else if (isOverridden) {
       throw archive.refused(
           "can be claimed only when no other cluster has written to it for "

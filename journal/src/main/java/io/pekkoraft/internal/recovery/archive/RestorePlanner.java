@@ -174,10 +174,9 @@ public final class RestorePlanner {
    */
   public boolean mayHaveErasedSince(Instant time) {
     var segment = toTime(time).end().segment();
-    return OperatorNotes.ofErasures(archive)
-        .newest()
-        .map(note -> note.segmentAtMost() >= segment)
-        .orElse(true);
+    var notes = OperatorNotes.ofErasures(archive);
+    var newest = archive.store().cachesAbsentNames() ? notes.confirmNewest() : notes.newest();
+    return newest.map(note -> note.segmentAtMost() >= segment).orElse(true);
   }
 
   private RollForward toEnd() {

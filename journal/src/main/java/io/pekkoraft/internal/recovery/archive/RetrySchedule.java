@@ -80,11 +80,11 @@ final class RetrySchedule {
   BackgroundJob.Next end(Optional<Throwable> error) {
     if (error.filter(this::isNews).isPresent()) {
       LOG.warn(
-          "The archive's {} {}; writes are not affected. {}",
+          "The archive's {} {}. {}",
           subject,
           Archive.isRefusal(error.get())
               ? "have stopped until the cause is removed"
-              : "are delayed",
+              : "are delayed; writes are not affected",
           ExceptionCauses.reasonOf(error.get()));
     } else if (error.isEmpty() && failure.isPresent()) {
       LOG.info("The archive's {} are being written again.", subject);

@@ -90,11 +90,12 @@ public final class ScratchRestore {
     }
     // Read the records last, because an erasure may have completed during the restore.
     var hash = ErasedEntity.hashOf(persistenceId);
-    if (new ErasureRecords(planner.archive())
-        .after(steps.offset()).stream()
-            .flatMap(record -> record.entity().stream())
-            .filter(erased -> erased.idHash().equals(hash))
-            .anyMatch(erased -> erased.covers(steps.offset(), entity.events(1, 1).erasedAt()))) {
+    var records = new ErasureRecords(planner.archive());
+    records.confirmAllVisible();
+    if (records.after(steps.offset()).stream()
+        .flatMap(record -> record.entity().stream())
+        .filter(erased -> erased.idHash().equals(hash))
+        .anyMatch(erased -> erased.covers(steps.offset(), entity.events(1, 1).erasedAt()))) {
       throw planner
           .archive()
           .refused(

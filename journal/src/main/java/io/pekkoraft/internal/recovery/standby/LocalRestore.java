@@ -147,7 +147,7 @@ public final class LocalRestore implements BackgroundJob {
     var shape = RestorePlan.shapeOf(selection.base(), target, paths.size());
     var state = selection.state();
     state.snapshots().requireClock(Stopwatch.wallTime(environment.clock()), state.cut().time());
-    RestoreCompleteness.require(source, state, target);
+    RestoreCompleteness.require(source, state, target, /* isShared= */ false);
     var command = List.of(source.clusterId(), shape, RestorePlan.zonesOf(target), paths).toString();
     if (shape.groups() > 0) {
       RocksDbDependency.require();

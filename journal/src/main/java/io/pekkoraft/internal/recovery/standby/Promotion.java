@@ -6,6 +6,7 @@ import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.archive.ArchivedStops;
+import io.pekkoraft.internal.recovery.archive.ErasureRecords;
 import io.pekkoraft.internal.recovery.archive.FinalSegment;
 import io.pekkoraft.internal.recovery.archive.OperatorNotes;
 import io.pekkoraft.internal.recovery.archive.RestoreSource;
@@ -394,10 +395,24 @@ public final class Promotion {
           "The former cluster has just been opened again. The standby continues to follow the"
               + " archive.");
     }
-    var erasure = losses.isEmpty() ? lastErasure() : Optional.<Long>empty();
+    var isComplete = claim.isPresent() && closesErasures(claim.get().promotion());
+    var erasure = losses.isEmpty() ? lastErasure(isComplete) : Optional.<Long>empty();
     var own = decisionFor(choice, losses, Optional.of(takeover), erasure);
     decision = coordination.decide(own);
     return decision.cluster().id().equals(own.cluster().id());
+  }
+
+  /**
+   * Makes each later {@code ctl erase} of the former cluster fail, even on a node that does not see
+   * the fencing object yet. Returns false if the archive can't be written.
+   */
+  private boolean closesErasures(String promotion) {
+    try {
+      new ErasureRecords(archive).closeFor(promotion);
+      return true;
+    } catch (BackupException e) {
+      return false;
+    }
   }
 
   /**
@@ -409,13 +424,16 @@ public final class Promotion {
    * <p>The number comes from a note that the former cluster leaves in the archive. If the note is
    * missing or unreadable, or its number may be too low, the result is {@code Long.MAX_VALUE},
    * which makes the nodes remove all deleted data from their files.
+   *
+   * @param isComplete false if a later erasure could still succeed
    */
-  private Optional<Long> lastErasure() {
+  private Optional<Long> lastErasure(boolean isComplete) {
     return ifReadable(() ->
             OperatorNotes.ofErasures(archive)
                 .confirmNewest()
                 .map(OperatorNotes.Note::segmentAtMost))
         .flatMap(note -> note)
+        .filter(_ -> isComplete)
         .or(() -> Optional.of(Long.MAX_VALUE));
   }
 

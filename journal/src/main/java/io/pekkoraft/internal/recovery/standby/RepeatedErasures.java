@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.recovery.standby;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
@@ -41,15 +40,14 @@ record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter
     var cut = decision.state().cut();
     var isRestore = options.end().isPresent();
     var isNeeded =
-        isRestore || (!decision.losses().isEmpty() && cut.format() >= ErasureRecords.FIRST_FORMAT);
+        isRestore || (!decision.losses().isEmpty() && RestoreCompleteness.excludesOlderTools(cut));
     if (!(source instanceof ArchiveTail) || !isNeeded) {
       return NONE;
     }
     var store = coordination.store();
     var name = "standby/erasures-" + decision.cluster().id();
     if (store.size(name).isEmpty()) {
-      var archive = new Archive(source.store());
-      var own = isRestore ? ofRestore(archive, cut, options.target()) : ofPromotion(archive, cut);
+      var own = isRestore ? ofRestore(source, cut, options) : ofPromotion(source, cut);
       if (store.create(name, RecordJson.write(own))) {
         return own;
       }
@@ -60,26 +58,33 @@ record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter
         .orElseThrow(() -> store.failure(name, new IOException("it has vanished")));
   }
 
-  private static RepeatedErasures ofRestore(Archive archive, ArchiveCut cut, RestoreTarget target) {
-    var records = new ErasureRecords(archive);
-    if (records.count() == 0) {
+  private static RepeatedErasures ofRestore(
+      RestoreSource source, ArchiveCut cut, Standby.Options options) {
+    // Check again, because the former cluster may have erased data during the restore.
+    var pending =
+        RestoreCompleteness.erasuresAfter(cut, source, options.target(), options.isShared());
+    var archive = new Archive(source.store());
+    if (new ErasureRecords(archive).isEmpty()) {
       return NONE;
     }
-    var pending = records.after(cut.offset());
-    // Check again, because the former cluster may have erased data during the restore.
-    RestoreCompleteness.requireRepeatable(pending, target);
     var segment =
         OperatorNotes.ofErasures(archive)
             .newest()
-            .filter(_ -> pending.isEmpty())
+            .filter(_ -> pending.isEmpty() && !archive.store().cachesAbsentNames())
             .map(OperatorNotes.Note::segmentAtMost)
             .orElse(Long.MAX_VALUE);
     return new RepeatedErasures(entitiesOf(pending), Optional.of(segment));
   }
 
-  private static RepeatedErasures ofPromotion(Archive archive, ArchiveCut cut) {
+  private static RepeatedErasures ofPromotion(RestoreSource source, ArchiveCut cut) {
+    var records = new ErasureRecords(new Archive(source.store()));
     try {
-      var pending = new ErasureRecords(archive).after(cut.offset());
+      records.confirmAllVisible();
+    } catch (BackupException _) {
+      // Repeat the erasures that are visible. The command has warned of erased data.
+    }
+    try {
+      var pending = records.after(cut.offset());
       return new RepeatedErasures(entitiesOf(pending), Optional.empty());
     } catch (BackupException _) {
       // A failover must work without the archive. The command has warned of erased data.

@@ -229,6 +229,11 @@ public final class Standby implements BackgroundJob {
       return text.toString();
     }
 
+    /** Returns true if other commands restore the other directories. */
+    boolean isShared() {
+      return nodes > 1 && run.isEmpty();
+    }
+
     private StandbyCoordination.Node self() {
       return new StandbyCoordination.Node(node, zone);
     }
@@ -578,7 +583,8 @@ public final class Standby implements BackgroundJob {
   private StandbyCoordination.Plan propose() {
     tail.refresh();
     var end = options.end().map(tail::select);
-    end.ifPresent(it -> RestoreCompleteness.require(tail, it.state(), options.target()));
+    end.ifPresent(
+        it -> RestoreCompleteness.require(tail, it.state(), options.target(), options.isShared()));
     var base = end.map(RestoreSource.Selection::base).orElseGet(() -> followed().newestBase());
     var shape = RestorePlan.shapeOf(base, options.target(), options.nodes());
     if (end.isEmpty()) {
@@ -814,7 +820,7 @@ public final class Standby implements BackgroundJob {
   public static String noteOnErasures(boolean isOfArchive) {
     return isOfArchive
         ? "The entities whose erasure the archive has recorded stay erased. It has recorded"
-            + " none from before the finalized upgrade to 0.5.0."
+            + " none from before the upgrade to 0.5.0."
         : StandbyCoordination.REPEAT_ERASURES;
   }
 

@@ -191,7 +191,7 @@ public final class ErasureSimulation extends StandbyFixture {
     sweep(id);
     var end = newestOffset();
     var entity = ErasedEntity.of(cluster.run(new Inspect(id)), end);
-    OperatorNotes.addErasure(archive);
+    OperatorNotes.addErasure(archive, 0);
     new ErasureRecords(archive).add(new ErasureRecord(Optional.of(entity), end, List.of()));
   }
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
@@ -13,15 +14,18 @@ import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.schema.EntityCopy;
 import io.pekkoraft.internal.store.schema.ErasedEntity;
 import io.pekkoraft.internal.store.schema.WriterHandover;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a restore fails if it can do only a part of its job, unless that part is excluded. */
+@Slow
 class IncompleteRestoreTest extends StandbyFixture {
   private Instant before;
 
@@ -32,11 +36,11 @@ class IncompleteRestoreTest extends StandbyFixture {
 
   private void record(boolean namesEntity, String... views) {
     cluster.pass(Duration.ofSeconds(5));
-    cluster.run(new DeleteEntity(ID, 1));
+    cluster.run(new DeleteEntity(ID, events));
     var end = cluster.data().stream().mapToLong(WriterHandover::lastOffset).max().orElseThrow();
     var entity = Optional.of(ErasedEntity.of(cluster.run(new Inspect(ID)), end));
     cluster.catchUp();
-    OperatorNotes.addErasure(archive);
+    OperatorNotes.addErasure(archive, 0);
     new ErasureRecords(archive)
         .add(new ErasureRecord(entity.filter(it -> namesEntity), end, List.of(views)));
   }
@@ -95,6 +99,49 @@ class IncompleteRestoreTest extends StandbyFixture {
     record(/* namesEntity= */ true);
 
     assertThat(hasEntity(restore)).isFalse();
+  }
+
+  @Test
+  @DisplayName("a running restore repeats an erasure whose record its machine does not see yet")
+  void duringRestoreOnNfs() {
+    var restore = store.on("operator", () -> begin(RestorePoint.at(before)));
+    store.on("operator", restore::step);
+    record(/* namesEntity= */ true);
+
+    assertThat(store.on("operator", () -> hasEntity(restore))).isFalse();
+  }
+
+  @Test
+  @DisplayName("a read from the archive finds an erasure that its machine does not see yet")
+  void readOnNfs() {
+    Supplier<EntityCopy> read =
+        () -> cluster.scratchRestore().entity(archive.planner(), ID, before, 1 << 20);
+    writeSegment();
+    var time = writeAndArchive();
+    var planner = archive.planner();
+    assertThat(store.on("operator", read).exists()).isTrue();
+    assertThat(store.on("operator", () -> planner.mayHaveErasedSince(time))).isFalse();
+    record(/* namesEntity= */ true);
+
+    assertThatThrownBy(() -> store.on("operator", read)).hasMessageContaining("was erased");
+    assertThat(store.on("operator", () -> planner.mayHaveErasedSince(time))).isTrue();
+  }
+
+  @Test
+  @DisplayName("a restore needs write access only to a location that caches absent names")
+  void readOnlyLocation() {
+    record(/* namesEntity= */ true);
+    store.upload =
+        _ -> {
+          throw store.failure("", new IOException("read-only"));
+        };
+    Supplier<Boolean> restore = () -> hasEntity(begin(RestorePoint.at(before)));
+
+    assertThat(restore.get()).isFalse();
+    assertThatThrownBy(() -> store.on("operator", restore))
+        .hasMessageContainingAll("last minute", "write access", "--even-if-erased");
+    shape = RestoreTarget::evenIfErased;
+    assertThat(store.on("operator", restore)).isFalse();
   }
 
   @Test

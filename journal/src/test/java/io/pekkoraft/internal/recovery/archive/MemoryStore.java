@@ -120,6 +120,11 @@ public final class MemoryStore implements ObjectStore {
     }
   }
 
+  @Override
+  public boolean cachesAbsentNames() {
+    return cachingClient.get().isPresent();
+  }
+
   void expireCaches() {
     absentNames.clear();
   }

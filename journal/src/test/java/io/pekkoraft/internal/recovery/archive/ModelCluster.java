@@ -86,6 +86,7 @@ final class ModelCluster {
   Duration eraseWithin = Duration.ofDays(7);
 
   boolean hasPlainGroups;
+  int format = FormatVersions.SUPPORTED.newest();
 
   /** The disk of the scratch directory. */
   final SimulatedFiles disk = new SimulatedFiles();
@@ -247,6 +248,7 @@ final class ModelCluster {
     /** Whether it takes itself for the archiver although it was deposed. */
     boolean believesItLeads;
 
+    Optional<String> writeRefusal;
     ClusterClock clock;
     HybridClock offsets;
     Archiver archiver;
@@ -286,7 +288,9 @@ final class ModelCluster {
               environment,
               rounds,
               Runnable::run,
-              () -> {});
+              () -> {},
+              new ForeignArchiveGuard(it -> writeRefusal = it));
+      writeRefusal = Optional.empty();
       archiver.open();
       var throttle = new Throttle(Long.MAX_VALUE, nanoTime);
       backgroundTasks =
@@ -367,7 +371,7 @@ final class ModelCluster {
 
     @Override
     public int format() {
-      return FormatVersions.SUPPORTED.newest();
+      return format;
     }
 
     @Override

@@ -180,9 +180,9 @@ class PromotionTest extends StandbyFixture {
     start(1);
     var notes = OperatorNotes.ofErasures(archive);
     store.on("standby", notes::newest);
-    OperatorNotes.addErasure(archive);
+    OperatorNotes.addErasure(archive, 0);
     writeSegment();
-    OperatorNotes.addErasure(archive);
+    OperatorNotes.addErasure(archive, 0);
     var last = notes.newest().orElseThrow().segment();
     stopCluster();
 

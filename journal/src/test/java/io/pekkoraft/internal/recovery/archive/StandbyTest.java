@@ -386,7 +386,7 @@ class StandbyTest extends StandbyFixture {
   private void eraseSecret() {
     cluster.run(new EventRequest.DeleteEvents(ID, 1));
     cluster.catchUp();
-    OperatorNotes.addErasure(archive);
+    OperatorNotes.addErasure(archive, 0);
   }
 
   private void failOver() {
@@ -521,7 +521,7 @@ class StandbyTest extends StandbyFixture {
     stopCluster();
     tryToPromote(/* isForced= */ false);
 
-    assertThatThrownBy(() -> OperatorNotes.addErasure(archive))
+    assertThatThrownBy(() -> OperatorNotes.addErasure(archive, 0))
         .hasMessageContaining("on the promoted cluster");
   }
 
@@ -530,7 +530,8 @@ class StandbyTest extends StandbyFixture {
   void erasureInEmptyLocation() {
     store.objects.clear();
 
-    assertThatThrownBy(() -> OperatorNotes.addErasure(archive)).hasMessageContaining("not mounted");
+    assertThatThrownBy(() -> OperatorNotes.addErasure(archive, 0))
+        .hasMessageContaining("not mounted");
     assertThat(store.objects).isEmpty();
   }
 
