@@ -15,8 +15,6 @@ import java.util.HexFormat;
  * library must be able to read. With {@code -Dgolden=write}, missing files are created.
  */
 public final class GoldenFile {
-  private static final Path DIRECTORY = Path.of("src/test/resources/golden");
-
   private GoldenFile() {}
 
   /** Whether the tests run with {@code -Dgolden=write}. */
@@ -31,10 +29,11 @@ public final class GoldenFile {
    *     missing file
    */
   public static byte[] of(String name, byte[] current) {
-    var file = DIRECTORY.resolve(name.replace('/', '.') + ".hex");
+    var directory = directoryOfCaller();
+    var file = directory.resolve(name.replace('/', '.') + ".hex");
     try {
       if (isWriting() && Files.notExists(file)) {
-        Files.createDirectories(DIRECTORY);
+        Files.createDirectories(directory);
         Files.writeString(file, HexFormat.of().formatHex(current) + "\n");
       }
       return HexFormat.of().parseHex(Files.readString(file).strip());
@@ -42,6 +41,19 @@ public final class GoldenFile {
       throw new UncheckedIOException(
           file + " can't be read or written. -Dgolden=write creates a missing file.", e);
     }
+  }
+
+  /** Each module keeps the golden files of its own tests. */
+  private static Path directoryOfCaller() {
+    var caller =
+        StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+            .walk(frames ->
+                frames
+                    .map(StackWalker.StackFrame::getDeclaringClass)
+                    .filter(type ->
+                        type != GoldenFile.class && type.getName().startsWith("io.pekkoraft."))
+                    .findFirst());
+    return Repository.resourcesOf(caller.orElseThrow()).resolve("golden");
   }
 
   /** Asserts that a record in CBOR equals the golden file, and is read back from it. */

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Lists the documentation pages that are written for users and operators. */
 public final class UserPages {
@@ -19,5 +20,14 @@ public final class UserPages {
       }
     }
     return pages;
+  }
+
+  /** Returns the content of each fenced code block of a page that has this language. */
+  public static List<String> codeBlocks(Path page, String language) throws IOException {
+    return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
+        .matcher(Files.readString(page))
+        .results()
+        .map(block -> block.group(1))
+        .toList();
   }
 }

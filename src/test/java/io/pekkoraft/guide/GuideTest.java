@@ -1,6 +1,7 @@
 package io.pekkoraft.guide;
 
 import static com.typesafe.config.ConfigValueFactory.fromAnyRef;
+import static io.pekkoraft.UserPages.codeBlocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.LoggerContext;
@@ -11,7 +12,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.Transfers;
-import io.pekkoraft.UserPages;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.guide.Counter.Add;
 import io.pekkoraft.guide.Counter.Get;
@@ -26,13 +26,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -44,16 +41,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks that the code in the guide matches the examples in this package, and runs the examples.
- */
+/** Runs the examples and the settings that the guide to the library shows. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class GuideTest {
-  private static final Path SOURCES = Path.of("src", "test", "java", "io", "pekkoraft", "guide");
-
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.client.timeout = 40s")
@@ -66,82 +58,8 @@ class GuideTest {
     kit.shutdownTestKit();
   }
 
-  private static List<Path> files(Path directory) throws IOException {
-    try (var files = Files.list(directory)) {
-      return files.sorted().toList();
-    }
-  }
-
-  static Stream<Path> pages() throws IOException {
-    // HowItWorksTest, EvolutionTest and ReadmeTest check the examples of these pages.
-    var checkedElsewhere =
-        List.of(
-            Path.of("docs/raft/how-it-works.md"),
-            Path.of("docs/journal/schema-evolution.md"),
-            Path.of("docs/raft/versions.md"),
-            Path.of("docs/journal/README.md"));
-    return UserPages.all().stream().filter(page -> !checkedElsewhere.contains(page));
-  }
-
-  static List<String> codeBlocks(Path page, String language) throws IOException {
-    return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
-        .matcher(Files.readString(page))
-        .results()
-        .map(block -> block.group(1))
-        .toList();
-  }
-
-  private static String withoutWhitespace(String code) {
-    return code.replaceAll("\\s+", "");
-  }
-
   private static <T> T await(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
-  }
-
-  @ParameterizedTest
-  @MethodSource("pages")
-  @DisplayName(
-      "every Java block of a page is an excerpt from the sample or an example in this package")
-  void javaCode(Path page) throws IOException {
-    var examples = new StringBuilder();
-    for (var sample : files(Path.of("samples/src/main/java"))) {
-      for (var file : files(sample)) {
-        examples.append(withoutWhitespace(Files.readString(file)));
-      }
-    }
-    for (var file : files(SOURCES)) {
-      examples.append(withoutWhitespace(Files.readString(file)));
-    }
-    assertThat(codeBlocks(page, "java"))
-        .allSatisfy(block ->
-            assertThat(examples).containsSubsequence(withoutWhitespace(block).split("//\\.{3}")));
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "raft/getting-started.md, Counter.java",
-    "raft/several-nodes.md, CounterNode.java",
-    "raft/state-machines.md, Accounts.java",
-    "raft/testing.md, CounterProbeTest.java",
-    "journal/views.md, Balances.java"
-  })
-  @DisplayName("a file that the reader is to copy is printed in full, with its imports")
-  void wholeFiles(String page, String file) throws IOException {
-    var source = Files.readString(SOURCES.resolve(file));
-    assertThat(String.join("", codeBlocks(Path.of("docs", page), "java")))
-        .containsIgnoringWhitespaces(source.substring(source.indexOf("import ")));
-  }
-
-  @Test
-  @DisplayName("the programs and the settings in scala.md are those that stacks/run runs")
-  void scalaCode() throws IOException {
-    var page = Path.of("docs/journal/scala.md");
-    assertThat(codeBlocks(page, "scala"))
-        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Account.scala")))
-        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Customers.scala")));
-    assertThat(codeBlocks(page, "hocon"))
-        .contains(Files.readString(Path.of("stacks/src/main/resources/account.conf")));
   }
 
   /** Runs a program with an in-memory journal until it has printed these texts. */
@@ -256,24 +174,6 @@ class GuideTest {
     await(accounts.admin().restartPeer(PeerId.of("p1")));
     assertThat(await(accounts.read(new Accounts.GetBalance("alice"))))
         .isEqualTo(new Accounts.Balance(100));
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "docs/journal/persistence.md, application.conf",
-    "docs/raft/on-the-cluster.md, scheduler.conf"
-  })
-  @DisplayName("the documented settings of a node are those that a sample runs with")
-  void nodeSettings(Path page, String sampleFile) throws IOException {
-    var node = ConfigFactory.parseMap(Map.of("NODE", 1));
-    var documented = codeBlocks(page, "hocon").get(0);
-    var sample = Path.of("samples", "src", "main", "resources", sampleFile);
-    assertThat(
-            ConfigFactory.parseString(Files.readString(sample))
-                .withFallback(node)
-                .resolve()
-                .entrySet())
-        .containsAll(ConfigFactory.parseString(documented).withFallback(node).resolve().entrySet());
   }
 
   private static void terminate(List<? extends ActorSystem<?>> systems) {

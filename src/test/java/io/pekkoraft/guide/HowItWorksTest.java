@@ -2,6 +2,7 @@ package io.pekkoraft.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.UserPages;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ class HowItWorksTest {
   @DisplayName("the printed probe test is an excerpt from RequestVoteTest")
   void printedTest() throws IOException {
     assertThat(Files.readString(TESTS.resolve("internal/core/raft/figure2/RequestVoteTest.java")))
-        .containsIgnoringWhitespaces(GuideTest.codeBlocks(PAGE, "java").get(0));
+        .containsIgnoringWhitespaces(UserPages.codeBlocks(PAGE, "java").get(0));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.UserPages;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.lock.Locks;
 import io.pekkoraft.lock.RaftLease;
@@ -49,7 +50,7 @@ class LockExamplesTest {
   @Test
   @DisplayName("jobs run one after the other with rising tokens, and the settings select the lease")
   void examples() throws Exception {
-    var settings = GuideTest.codeBlocks(Path.of("docs/raft/locks.md"), "hocon").get(0);
+    var settings = UserPages.codeBlocks(Path.of("docs/raft/locks.md"), "hocon").get(0);
     var kit =
         ActorTestKit.create(
             ConfigFactory.parseString(settings)

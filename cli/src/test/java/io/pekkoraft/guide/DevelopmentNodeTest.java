@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.UserPages;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class DevelopmentNodeTest {
   void oneNode(@TempDir Path directory) throws Exception {
     var httpPort = FreePorts.next();
     var documented =
-        GuideTest.codeBlocks(PAGE, "hocon")
+        UserPages.codeBlocks(PAGE, "hocon")
             .get(1)
             .replace("7401", "<artery>")
             .replace("8401", String.valueOf(httpPort))

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.pekkoraft.ChildJvm;
+import io.pekkoraft.Repository;
 import java.io.File;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -25,7 +26,7 @@ final class Jvm {
   /** Only the dependencies are archived, so the archive outlasts changes of our code. */
   private static final String JARS =
       CLASS_PATH.stream()
-          .filter(entry -> entry.endsWith(".jar"))
+          .filter(entry -> !Repository.isModule(entry))
           .collect(Collectors.joining(File.pathSeparator));
 
   private static final Path ARCHIVE =
@@ -39,7 +40,7 @@ final class Jvm {
   static List<String> command(List<String> options, List<String> classPath, Class<?> main) {
     var entries = new ArrayList<>(List.of(JARS));
     entries.addAll(classPath);
-    CLASS_PATH.stream().filter(entry -> !entry.endsWith(".jar")).forEach(entries::add);
+    CLASS_PATH.stream().filter(Repository::isModule).forEach(entries::add);
     var command =
         ChildJvm.command(
             "-Xmx256m",

@@ -2,6 +2,7 @@ package io.pekkoraft.process;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.Repository;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -94,7 +95,8 @@ class SchedulerProcess {
   private static String classPath() {
     var entries =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(it -> !it.endsWith(".jar") || JARS.matcher(new File(it).getName()).matches());
+            .filter(
+                it -> Repository.isModule(it) || JARS.matcher(new File(it).getName()).matches());
     return Stream.concat(Stream.of(ShopNode.RESOURCES.toString()), entries)
         .collect(Collectors.joining(File.pathSeparator));
   }

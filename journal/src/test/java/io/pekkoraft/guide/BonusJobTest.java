@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.UserPages;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,7 +32,7 @@ class BonusJobTest {
   @Test
   @DisplayName("a job reads the application's journal, writes through its entities, and leaves")
   void joinsAndLeaves(@TempDir Path directory) throws Exception {
-    var documented = GuideTest.codeBlocks(Path.of("docs/journal/jobs.md"), "hocon");
+    var documented = UserPages.codeBlocks(Path.of("docs/journal/jobs.md"), "hocon");
     var settings = CLUSTER.formatted(FreePorts.next()) + documented.get(0);
     var accounts = List.of("a", "b", "c");
     try (var systems = new PersistenceSystems(directory)) {

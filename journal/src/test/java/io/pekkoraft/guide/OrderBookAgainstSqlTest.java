@@ -53,7 +53,7 @@ class OrderBookAgainstSqlTest {
   private static final int CUSTOMERS = 20;
 
   private final OrderBookSql original =
-      new OrderBookSql(Path.of("src/test/java/io/pekkoraft/guide/OrderBook.java"));
+      new OrderBookSql(Path.of("journal/src/test/java/io/pekkoraft/guide/OrderBook.java"));
 
   private interface Mapper<T> {
     T map(ResultSet row) throws SQLException;

@@ -2,6 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.HttpTestClient;
+import io.pekkoraft.Repository;
 import io.pekkoraft.tool.cli.Main;
 import java.io.BufferedReader;
 import java.io.File;
@@ -104,7 +105,7 @@ final class DemoProcess implements AutoCloseable {
   static List<String> mainClass() {
     var classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(element -> !element.endsWith("test-classes"))
+            .filter(element -> !Repository.isTests(element))
             .collect(Collectors.joining(File.pathSeparator));
     return List.of("-cp", classPath, Main.class.getName());
   }

@@ -37,7 +37,7 @@ class KeptLogTest {
   @Test
   @DisplayName("the commands of 0.3.0 replay under its rules, and new commands under the new rules")
   void replaysUnderOldRules() throws Exception {
-    unzip(Path.of("src/test/resources/logs/0.3.0.zip"));
+    unzip(Path.of("journal/src/test/resources/logs/0.3.0.zip"));
     assertThat(FormatMarker.check(data).orElseThrow().version()).isEqualTo(8);
     var expected = new ArrayList<>(ACKNOWLEDGED);
 
@@ -67,7 +67,7 @@ class KeptLogTest {
   @Test
   @DisplayName("a projection without a view continues at the offset that 0.3.0 has stored")
   void continuesProjection() throws Exception {
-    unzip(Path.of("src/test/resources/logs/0.3.0-projection.zip"));
+    unzip(Path.of("journal/src/test/resources/logs/0.3.0-projection.zip"));
     assertThat(FormatMarker.check(data).orElseThrow().version()).isEqualTo(8);
 
     try (var kept = new KeptProjection(data)) {

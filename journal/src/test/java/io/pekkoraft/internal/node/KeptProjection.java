@@ -25,9 +25,9 @@ import org.apache.pekko.projection.javadsl.Handler;
 
 /**
  * A projection without a view, whose offset was written by release 0.3.0 and is kept in {@code
- * src/test/resources/logs/0.3.0-projection.zip} for {@link KeptLogTest}. This file uses only the
- * API of 0.3.0. The data was written by running {@link #main} with the main and test classes of
- * that release on the class path.
+ * journal/src/test/resources/logs/0.3.0-projection.zip} for {@link KeptLogTest}. This file uses
+ * only the API of 0.3.0. The data was written by running {@link #main} with the main and test
+ * classes of that release on the class path.
  */
 public final class KeptProjection implements AutoCloseable {
   static final String ID = "Note|1";

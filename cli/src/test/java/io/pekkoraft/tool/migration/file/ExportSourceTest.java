@@ -568,7 +568,7 @@ class ExportSourceTest {
   @DisplayName("an export of an earlier release is imported whole")
   void earlierRelease(String release) throws Exception {
     var file = release + ".jsonl";
-    Files.copy(Path.of("src/test/resources/exports", file), directory.resolve(file));
+    Files.copy(Path.of("cli/src/test/resources/exports", file), directory.resolve(file));
 
     Shell.run(migrate(file, release, 1)).exits(0);
 

@@ -373,7 +373,7 @@ class DurableWriteGateTest {
 
   /** Installs the files that version 0.3.0 has written when all nodes shut down. */
   private FinalSegment closeAtShutdownOf030() throws Exception {
-    var files = Path.of(getClass().getResource("/closed-by-0.3.0").toURI());
+    var files = Path.of("journal/src/test/resources/closed-by-0.3.0");
     for (var name : List.of("standby/announced", "stops/1", "stops/1.final")) {
       store.create(name, Files.readAllBytes(files.resolve("archive").resolve(name)));
     }

@@ -111,7 +111,7 @@ class ExportLinesTest {
 
     assertThat(lines)
         .map(JsonNode::toString)
-        .isEqualTo(Files.readAllLines(Path.of("src/test/resources/export.jsonl")));
+        .isEqualTo(Files.readAllLines(Path.of("journal/src/test/resources/export.jsonl")));
     var guide = Files.readString(Path.of("docs/journal/export-format.md"));
     for (var line : lines) {
       var row = "| `" + line.get("type").asText() + "` |";

@@ -11,12 +11,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Futures;
-import io.pekkoraft.Marker;
 import io.pekkoraft.StallingMetrics;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.DisplayName;
@@ -294,25 +297,41 @@ class WalTest {
   @DisplayName(
       "an erasure removes deleted events from shared, spare and reused files, and keeps the others")
   void erases() throws Exception {
-    var marker = Marker.random();
+    var marker = UUID.randomUUID().toString();
     try (Wal wal = open(directory, JournalFixture.SMALL_SEGMENT_BYTES)) {
       append(wal, "kept", 1, 1);
       for (int sequenceNr = 1; sequenceNr <= 50; sequenceNr++) {
-        await(wal.append(List.of(event("deleted", sequenceNr, marker.text().repeat(200)))));
+        await(wal.append(List.of(event("deleted", sequenceNr, marker.repeat(200)))));
       }
       await(wal.deleteThrough("deleted", 50));
       JournalFixture.appendLarge(wal, "kept", 2, 18);
-      assertThat(marker.filesIn(directory))
+      assertThat(filesWith(marker))
           .anyMatch(it -> it.endsWith(".spare"))
           .anyMatch(it -> it.endsWith(".segment"));
 
       wal.scrub().eraseDeleted();
 
-      assertThat(marker.filesIn(directory)).isEmpty();
+      assertThat(filesWith(marker)).isEmpty();
     }
     try (Wal wal = open(directory)) {
       assertThat(replayed(wal, "kept")).hasSize(18);
       assertThat(await(wal.highestSequenceNr("deleted"))).isEqualTo(50);
     }
+  }
+
+  private List<String> filesWith(String text) throws IOException {
+    var found = new ArrayList<String>();
+    try (var files = Files.list(directory)) {
+      for (var file : files.toList()) {
+        try {
+          if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+            found.add(file.toString());
+          }
+        } catch (NoSuchFileException deletedMeanwhile) {
+          // The journal deletes segments in the background.
+        }
+      }
+    }
+    return found;
   }
 }

@@ -76,6 +76,7 @@ class ArchitectureTest {
   private static final JavaClasses MAIN_CLASSES =
       new ClassFileImporter()
           .withImportOption(new DoNotIncludeTests())
+          .withImportOption(location -> !location.contains("-tests.jar!"))
           .withImportOption(location -> !location.contains("/io/pekkoraft/testkit/"))
           .importPackages("io.pekkoraft");
 
@@ -764,15 +765,13 @@ class ArchitectureTest {
   @Test
   @DisplayName("no import or Javadoc link names a type of a higher layer")
   void importsAndLinks() throws IOException {
-    var root = Path.of("src/main/java");
     var upwards = new ArrayList<String>();
-    try (var files = Files.walk(root)) {
-      for (var file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
-        var user = root.relativize(file).toString().replace(".java", "").replaceAll("[/\\\\]", ".");
-        importedOrLinked(Files.readString(file))
-            .filter(used -> !Layer.allows(user, used))
-            .forEach(used -> upwards.add(user + " names " + used));
-      }
+    for (var file : Repository.sources("src/main/java")) {
+      var user =
+          file.toString().replaceAll("[/\\\\]", ".").replaceAll(".*main[.]java[.]|[.]java$", "");
+      importedOrLinked(Files.readString(file))
+          .filter(used -> !Layer.allows(user, used))
+          .forEach(used -> upwards.add(user + " names " + used));
     }
 
     assertThat(upwards).isEmpty();
@@ -794,10 +793,8 @@ class ArchitectureTest {
   @DisplayName("no monitor is shared: a class synchronizes only on itself, or on a private lock")
   void monitors() throws IOException {
     var foreign = new ArrayList<String>();
-    try (var files = Files.walk(Path.of("src/main/java"))) {
-      for (var file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
-        foreignMonitors(Files.readString(file)).forEach(it -> foreign.add(file + ": " + it));
-      }
+    for (var file : Repository.sources("src/main/java")) {
+      foreignMonitors(Files.readString(file)).forEach(it -> foreign.add(file + ": " + it));
     }
 
     assertThat(foreign).isEmpty();

@@ -6,6 +6,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Slow;
+import io.pekkoraft.UserPages;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -42,8 +43,8 @@ class ReadmeTest {
   @BeforeAll
   static void compile() throws IOException {
     var arguments = new ArrayList<>(List.of("-proc:none", "-cp", CLASS_PATH));
-    var blocks = new ArrayList<>(GuideTest.codeBlocks(README, "java"));
-    blocks.addAll(GuideTest.codeBlocks(JOURNAL_README, "java"));
+    var blocks = new ArrayList<>(UserPages.codeBlocks(README, "java"));
+    blocks.addAll(UserPages.codeBlocks(JOURNAL_README, "java"));
     for (var block : blocks) {
       var name = CLASS_NAME.matcher(block).results().findFirst();
       assertThat(name).as("the class of %s", block).isPresent();
@@ -83,7 +84,7 @@ class ReadmeTest {
   @FullTier
   @DisplayName("with the printed settings, the shop finds its bestseller in the view")
   void shop() throws Exception {
-    var settings = GuideTest.codeBlocks(JOURNAL_README, "hocon").get(0);
+    var settings = UserPages.codeBlocks(JOURNAL_README, "hocon").get(0);
     assertPromisedLine(JOURNAL_README, run("Shop", settings), "Bestseller: tea, 7 units");
   }
 

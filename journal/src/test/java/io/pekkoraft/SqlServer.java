@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /**
  * An SQL database server that a test has started for its own use, such as {@link Postgres} or
- * {@link MariaDb}.
+ * {@code MariaDb}.
  */
 public interface SqlServer extends AutoCloseable {
   /** The JDBC URL, which includes the user. */

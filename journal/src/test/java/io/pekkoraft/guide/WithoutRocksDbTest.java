@@ -13,6 +13,7 @@ import io.pekkoraft.IsolatedClassPath;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.SumMachine;
+import io.pekkoraft.UserPages;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.lock.Locks;
@@ -58,7 +59,7 @@ class WithoutRocksDbTest {
   @ValueSource(strings = {"pekko-raft", "pekko-raft-persistence"})
   @DisplayName("with an include for the journal, the start fails early, and shows the lines to add")
   void journal(String include) throws IOException {
-    var documented = GuideTest.codeBlocks(Path.of("docs/reference/dependencies.md"), "xml").get(1);
+    var documented = UserPages.codeBlocks(Path.of("docs/reference/dependencies.md"), "xml").get(1);
 
     assertThatThrownBy(() -> startWith(include, List.of()))
         .isInstanceOf(IllegalStateException.class)

@@ -21,9 +21,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * The state machine whose log was written by release 0.3.0 and is kept in {@code
- * src/test/resources/logs/0.3.0.zip} for {@link KeptLogTest}. Its state is the list of the payments
- * that took effect. This file uses only the API of 0.3.0, and its classes must not be renamed,
- * because the stored data contains their names. The data was written with these commands:
+ * journal/src/test/resources/logs/0.3.0.zip} for {@link KeptLogTest}. Its state is the list of the
+ * payments that took effect. This file uses only the API of 0.3.0, and its classes must not be
+ * renamed, because the stored data contains their names. The data was written with these commands:
  *
  * <pre>
  * javac -parameters -cp pekko-raft-0.3.0.jar -d classes KeptLedger.java

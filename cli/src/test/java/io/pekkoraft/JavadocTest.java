@@ -12,7 +12,6 @@ import com.sun.source.util.TreePath;
 import com.sun.source.util.Trees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,11 +33,9 @@ class JavadocTest {
   @BeforeAll
   static void parse() throws IOException {
     var compiler = ToolProvider.getSystemJavaCompiler();
-    try (var paths = Files.walk(Path.of("src/main/java"));
-        var files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
+    try (var files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
       var sources =
-          paths
-              .filter(path -> path.toString().endsWith(".java"))
+          Repository.sources("src/main/java").stream()
               .filter(path -> !path.toString().matches(".*\\b(internal|tool)\\b.*"))
               .toArray(Path[]::new);
       var task =
