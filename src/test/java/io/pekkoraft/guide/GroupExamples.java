@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
-/** Code for groups that the guide quotes. {@link GuideTest} checks that the quotations match. */
+/** Code for groups that the guide quotes. {@code ExcerptsTest} checks that the quotations match. */
 final class GroupExamples {
   private GroupExamples() {}
 

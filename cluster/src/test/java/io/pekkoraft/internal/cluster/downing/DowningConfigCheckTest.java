@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DowningConfigCheckTest {
   private static List<String> warnings(String setting) {
     return DowningConfigCheck.warnings(
-        ConfigFactory.load(ConfigFactory.parseString("include \"pekko-raft\"\n" + setting)));
+        ConfigFactory.load(
+            ConfigFactory.parseString("include \"pekko-raft-cluster\"\n" + setting)));
   }
 
   @Test

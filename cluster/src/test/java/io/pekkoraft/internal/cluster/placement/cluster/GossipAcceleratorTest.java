@@ -2,7 +2,7 @@ package io.pekkoraft.internal.cluster.placement.cluster;
 
 import static io.pekkoraft.Futures.awaitUntil;
 
-import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.LocalCluster;
 import io.pekkoraft.Slow;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,12 +16,9 @@ class GossipAcceleratorTest {
   @Test
   @DisplayName("a change of the membership reaches all nodes without Pekko's periodic gossip")
   void converges(@TempDir Path directory) throws Exception {
-    try (var systems = new PersistenceSystems(directory)) {
-      var settings = "pekko.cluster.gossip-interval = 1h";
-      var nodes =
-          List.of(
-              systems.startNode("n1", "store", settings),
-              systems.startNode("n2", "store", settings));
+    try (var cluster = new LocalCluster(directory, "pekko.cluster.gossip-interval = 1h")) {
+      cluster.configureSeedNodes();
+      var nodes = List.of(cluster.start("n1"), cluster.start("n2"));
 
       for (var node : nodes) {
         awaitUntil(() -> {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.node.http.AdminSecret;
 import io.pekkoraft.internal.node.http.RaftHttp;
-import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -29,6 +28,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 public final class HttpTestClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int MAX_BODY_BYTES = 1024 * 1024;
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final HttpClient client = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
@@ -45,9 +45,7 @@ public final class HttpTestClient {
    */
   public static HttpTestClient serve(ActorSystem<?> system, Route route) {
     var binding =
-        RaftHttp.bind(system, "127.0.0.1", 0, route, KeyValueRoute.MAX_VALUE_BYTES)
-            .toCompletableFuture()
-            .join();
+        RaftHttp.bind(system, "127.0.0.1", 0, route, MAX_BODY_BYTES).toCompletableFuture().join();
     return new HttpTestClient(binding.localAddress().getPort());
   }
 

@@ -20,7 +20,6 @@ import io.pekkoraft.Transfers;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.raft.wal.WalException;
 import java.nio.file.Path;
@@ -28,12 +27,10 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
@@ -77,24 +74,6 @@ class RaftGroupTest {
     assertThat(await(group.read(new Get()))).isEqualTo(5);
     assertThatThrownBy(() -> await(group.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
-    await(group.stop());
-  }
-
-  @Test
-  @DisplayName("a handle that knows the leader sends it no command while the group is closed")
-  void closedAfterFirstCommand() throws Exception {
-    var group = spawn("closing");
-    var whyClosed = new AtomicReference<>(Optional.<String>empty());
-    var settings = settings("client { timeout = 500ms, start-timeout = 1m }");
-    var handle = InternalGroups.placed(kit.system(), "closing", settings, whyClosed::get);
-    await(handle.read(new Get()));
-
-    whyClosed.set(Optional.of("The group has been deleted."));
-
-    assertThatThrownBy(() -> await(handle.propose(new Add(1))))
-        .hasCauseInstanceOf(RaftException.NotLeader.class)
-        .hasMessageContaining("The group has been deleted.");
-    assertThat(await(group.read(new Get()))).isEqualTo(0);
     await(group.stop());
   }
 

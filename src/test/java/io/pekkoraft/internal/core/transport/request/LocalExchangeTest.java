@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.ResultLost;
-import io.pekkoraft.internal.store.replica.Fence;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -50,7 +51,7 @@ class LocalExchangeTest {
   @Test
   @DisplayName("the library's own results and constant values are not serialized")
   void notCopied() {
-    assertNotCopied(new GetObject(), Fence.INITIAL);
+    assertNotCopied(new GetObject(), new PeerEvent.TermStarted(Term.of(1)));
     assertNotCopied(new GetObject(), "text");
     assertNotCopied(new GetColor(), Color.RED);
     assertNotCopied(new GetDouble(), 1.5);

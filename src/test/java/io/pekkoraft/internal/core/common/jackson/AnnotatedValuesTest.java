@@ -2,73 +2,32 @@ package io.pekkoraft.internal.core.common.jackson;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.TimerChange;
-import io.pekkoraft.internal.core.common.jackson.AnnotatedValues.Sample;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
-import io.pekkoraft.internal.store.client.PayloadCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
-import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
-import org.apache.pekko.testkit.javadsl.TestKit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends values of {@linkplain AnnotatedValues generated types} along each path on which the library
  * stores the application's values. {@code -Dvalues.seed} and {@code -Dvalues.count} select others.
  */
 @Slow
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class AnnotatedValuesTest {
+class AnnotatedValuesTest extends WithAnnotatedValues {
   private static final int JACKSON_CBOR = 33;
-
-  private List<Sample> samples;
-  private ActorSystem system;
-  private Serialization serialization;
-
-  /** Accepts a value and returns the way to read it, or throws to refuse the value. */
-  private interface Write {
-    Callable<Object> accept(Object value) throws Exception;
-  }
-
-  @BeforeAll
-  void generate(@TempDir Path directory) throws Exception {
-    samples =
-        AnnotatedValues.generate(
-            Long.getLong("values.seed", 1), Integer.getInteger("values.count", 200), directory);
-    var loader = samples.getFirst().value().getClass().getClassLoader();
-    system = ActorSystem.create("values", ConfigFactory.load("in-memory.conf"), loader);
-    serialization = SerializationExtension.get(system);
-  }
-
-  @AfterAll
-  void stop() {
-    TestKit.shutdownActorSystem(system);
-  }
 
   @Test
   @DisplayName("whatever survives jackson-cbor survives our serializer, and its old data opens")
@@ -153,57 +112,5 @@ class AnnotatedValuesTest {
       format.verify(value, new ByteArrayInputStream(out.toByteArray()));
       return () -> format.read(new ByteArrayInputStream(out.toByteArray()));
     });
-  }
-
-  @Test
-  @DisplayName("an event, a snapshot or a durable state is recovered as it was, or is refused")
-  void valuesOfEntities() throws Exception {
-    var codec = new PayloadCodec(Adapter.toTyped(system));
-    check(value -> {
-      var payload = codec.encodeAsync(value).join();
-      return () -> codec.decode(payload);
-    });
-  }
-
-  @Test
-  @DisplayName("a row is read as it was put, or is refused")
-  void rows() throws Exception {
-    var codec = new PayloadCodec(Adapter.toTyped(system));
-    check(value -> {
-      var copy = new AtomicReference<>();
-      var payload = MissingTypeIds.readAsDefault(() -> codec.encodeAsync(value, copy::set)).join();
-      if (codec.differenceOfRow(value, copy.get()).isPresent()) {
-        throw new IllegalArgumentException();
-      }
-      return () -> MissingTypeIds.readAsDefault(() -> codec.decode(payload));
-    });
-  }
-
-  /** Checks that exactly the values that survive the serializer are accepted. */
-  private void check(Write write) throws Exception {
-    var own = CborValueSerializer.of(serialization);
-    var refused = new ArrayList<Sample>();
-    for (var sample : samples) {
-      var survives = survives(own, sample.value());
-      Callable<Object> read;
-      try {
-        read = write.accept(sample.value());
-      } catch (Exception refusal) {
-        assertThat(survives).as("%s%n%s", refusal, sample.source()).isFalse();
-        refused.add(sample);
-        continue;
-      }
-      assertThat(read.call()).as(sample.source()).isEqualTo(sample.value());
-    }
-    assertThat(refused).hasSizeBetween(samples.size() / 10, samples.size() * 2 / 3);
-  }
-
-  private static boolean survives(SerializerWithStringManifest serializer, Object value) {
-    try {
-      return value.equals(
-          serializer.fromBinary(serializer.toBinary(value), serializer.manifest(value)));
-    } catch (Exception notSerializable) {
-      return false;
-    }
   }
 }

@@ -77,7 +77,7 @@ class EmbeddedJournalTest {
     try (Wal wal = JournalFixture.open(directory)) {
       JournalFixture.append(wal, "list", 1, 1);
     }
-    LostEndTest.Loss.CUT.inflictOn(directory);
+    Loss.CUT.inflictOn(directory);
     start();
     testKit.spawn(WordList.of("list", probe.ref()));
     assertThat(probe.receiveMessage())

@@ -11,12 +11,12 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
+import io.pekkoraft.SumMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent.QuorumLost;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.KeyValue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -202,7 +202,7 @@ class MicrometerTest {
                 .withFallback(ConfigFactory.load("in-memory")));
     try {
       assertThatThrownBy(
-              () -> RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new))
+              () -> RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), SumMachine::new))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("pekko-raft.metrics.max-groups");
     } finally {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node.http;
 
+import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,12 +9,11 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.KeyValue;
-import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.net.http.HttpRequest.BodyPublishers;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -23,10 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * Tests the HTTP routes for administration ({@code /raft}) on a group of three peers that runs the
- * key-value demo.
- */
+/** Tests the HTTP routes for administration ({@code /raft}) on a group of three peers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AdminHttpTest {
@@ -35,17 +32,18 @@ class AdminHttpTest {
   private final ActorTestKit kit =
       ActorTestKit.create("kv-admin", ConfigFactory.load("in-memory-long-timeouts.conf"));
 
+  private RaftGroup group;
   private HttpTestClient http;
 
   @BeforeAll
   void serve() {
-    RaftGroup group =
-        RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    http =
-        HttpTestClient.serve(
-            kit.system(),
-            Directives.concat(
-                KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer)));
+    group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    http = HttpTestClient.serve(kit.system(), RaftRoutes.of(group, group.admin()::spawnPeer));
+  }
+
+  /** A client repeats the command if a leader loses leadership on a busy machine. */
+  private void write() {
+    RaftClient.start(group).propose(new SumMachine.Add(1)).toCompletableFuture().join();
   }
 
   private Response post(String path, String body) {
@@ -55,7 +53,7 @@ class AdminHttpTest {
   @Test
   @DisplayName("POST /raft/snapshot takes a snapshot of the named peer, or of all")
   void takesSnapshots() {
-    http.put("/kv/snap", "shot").is(201);
+    write();
     var onePeer = post("/raft/snapshot", "{\"peer\": \"p2\"}").is(200).json();
     assertThat(onePeer.size()).isEqualTo(1);
     assertThat(onePeer.get("p2").get("index").longValue()).isPositive();
@@ -74,17 +72,17 @@ class AdminHttpTest {
   @DisplayName(
       "POST /raft/transfer transfers leadership to the named peer, or else to any other peer")
   void transfer() throws Exception {
-    http.putWithRetries("/kv/transfer", "x");
+    write();
     for (var i = 0; i < 3; i++) {
       var leaderStatus = http.get("/raft/status").json();
       var to = leaderStatus.get("peers").fieldNames().next();
       var transferred = transferWith("{\"to\": \"" + to + "\"}");
       assertThat(transferred.get("to").textValue()).isEqualTo(to);
-      http.get("/kv/transfer").is(200);
+      await(group.read(new SumMachine.Get()));
       assertThat(http.get("/raft/status").json().get("leader").textValue()).isEqualTo(to);
       var nextLeader = transferWith("").get("to").textValue();
       assertThat(nextLeader).isNotEqualTo(to);
-      http.get("/kv/transfer").is(200);
+      await(group.read(new SumMachine.Get()));
     }
   }
 
@@ -124,7 +122,7 @@ class AdminHttpTest {
   @Test
   @DisplayName("a membership change that is malformed or does not fit the members is rejected")
   void rejectsInvalidMembershipChange() {
-    http.putWithRetries("/kv/members", "x");
+    write();
     var version = http.get("/raft/members").is(200).json().get("version").longValue();
 
     post("/raft/members", "{\"remove\": [\"p9\"], \"from\": %d}", version).isProblem(422);
@@ -142,7 +140,7 @@ class AdminHttpTest {
   @Test
   @DisplayName("/raft/explain describes a peer as text and as fields")
   void explain() {
-    http.putWithRetries("/kv/explain", "x");
+    write();
     var explained = http.get("/raft/explain").is(200).json();
     assertThat(explained.get("progressing").booleanValue()).isTrue();
     var leader = http.get("/raft/status").json().get("id").textValue();
@@ -164,7 +162,7 @@ class AdminHttpTest {
       "a transfer request that is malformed or names an unknown peer is rejected, and the term"
           + " stays the same")
   void rejectsInvalidTransfer() {
-    http.putWithRetries("/kv/transfer", "x");
+    write();
     var termBefore = http.get("/raft/status").json().get("term");
     post("/raft/transfer", "{\"to\": \"p9\"}").isProblem(422);
     post("/raft/transfer", "{\"too\": \"p2\"}").isProblem(400);
@@ -180,7 +178,7 @@ class AdminHttpTest {
   @DisplayName(
       "/raft/status returns the leader's status, or the status of the peer that the request names")
   void status() {
-    http.putWithRetries("/kv/status", "x");
+    write();
     var leader = http.get("/raft/status").is(200).json();
     assertThat(leader.fieldNames())
         .toIterable()

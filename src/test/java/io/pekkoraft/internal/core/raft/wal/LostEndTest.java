@@ -9,9 +9,7 @@ import static io.pekkoraft.internal.core.raft.wal.JournalFixture.replayed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,31 +19,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LostEndTest {
   @TempDir Path directory;
 
-  enum Loss {
-    CUT,
-    EMPTIED,
-    DELETED,
-    LAST_BLOCK_ZEROED,
-    BIT_OF_LAST_BATCH;
-
-    void inflictOn(Path directory) throws IOException {
-      var newest = LogScan.requireIntact(directory).segments().newest();
-      int end = (int) (newest.end() - newest.start());
-      byte[] bytes = Files.readAllBytes(newest.file());
-      switch (this) {
-        case CUT -> bytes = Arrays.copyOf(bytes, end / 2);
-        case EMPTIED, DELETED -> bytes = new byte[0];
-        case LAST_BLOCK_ZEROED ->
-            Arrays.fill(bytes, end - SegmentWriter.BLOCK_BYTES, end, (byte) 0);
-        case BIT_OF_LAST_BATCH -> bytes[end - 10] ^= 1;
-      }
-      Files.write(newest.file(), bytes);
-      if (this == DELETED) {
-        Files.delete(newest.file());
-      }
-    }
-  }
-
   @ParameterizedTest
   @EnumSource
   @DisplayName("after an orderly stop, any loss at the end is reported and stays recorded")
@@ -54,9 +27,6 @@ class LostEndTest {
       appendLarge(wal, "a", 1, 10);
     }
     loss.inflictOn(directory);
-    try (var journal = ReadOnlyWal.open(directory)) {
-      assertThat(journal.lostEnd().orElseThrow()).contains("are lost", "2.segment");
-    }
 
     long lastLoss;
     try (var wal = open(directory, SMALL_SEGMENT_BYTES)) {

@@ -7,9 +7,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tls.Certificates;
-import io.pekkoraft.tool.demo.KeyValue;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -80,7 +80,7 @@ class MonitoringRouteTest {
     assertThat(get("/health/started").statusCode()).isEqualTo(503);
     assertThat(get("/health/alive").statusCode()).isEqualTo(200);
 
-    RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new)
+    RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), SumMachine::new)
         .admin()
         .members()
         .toCompletableFuture()

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
+import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.KeyValue;
 import java.time.Duration;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -39,7 +39,8 @@ class ManagementTest {
     assertThat(await(checks.ready())).isTrue();
     assertThat(await(checks.startup())).isTrue();
 
-    var group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
+    var group =
+        RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.admin().members());
     kit.createTestProbe()
         .awaitAssert(

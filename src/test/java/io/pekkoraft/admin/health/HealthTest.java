@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
+import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.KeyValue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ class HealthTest {
               if (isBroken.get()) {
                 throw new IllegalStateException("the new version can't read the old state");
               }
-              return new KeyValue();
+              return new SumMachine();
             });
     awaitAssert(() -> assertThat(await(health.ready()).problems()).isEmpty());
 
@@ -103,7 +103,7 @@ class HealthTest {
             ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
                 .withFallback(ConfigFactory.load("long-timeouts.conf")));
     try {
-      RaftGroup.spawn(node.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
+      RaftGroup.spawn(node.system(), "kv", PeerId.setOf("p1"), SumMachine::new);
       var checks = Health.get(node.system());
       awaitAssert(() -> assertThat(await(checks.ready()).problems()).isEmpty());
 

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
-import io.pekkoraft.internal.projection.admin.ProjectionApi.RowRequest;
 import java.util.Optional;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -40,13 +39,6 @@ class JsonBodyTest {
     assertThat(body.to()).contains(PeerId.of("p2"));
     assertThat(body.add()).containsExactly(PeerId.of("p4"), PeerId.of("p5"));
     assertThat(body.from()).contains(LogIndex.of(17));
-  }
-
-  @Test
-  @DisplayName("a list may repeat a value, as the compound key of a view's row can")
-  void repeatedValue() {
-    var request = HttpRequest.POST("/").withEntity("{\"key\": [\"7\", \"7\"]}");
-    assertThat(JsonBody.of(request, RowRequest.class).key()).containsExactly("7", "7");
   }
 
   @ParameterizedTest

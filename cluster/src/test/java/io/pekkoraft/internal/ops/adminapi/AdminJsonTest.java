@@ -15,10 +15,8 @@ import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
-import io.pekkoraft.internal.ops.adminapi.EntityApi.ShownPayload;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.PeerStatus;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -96,20 +94,6 @@ class AdminJsonTest {
 
     var ofOlderNode = json.replace("\"outgoing\": [],", "").getBytes(StandardCharsets.UTF_8);
     assertThat(AdminJson.read(ofOlderNode, ClusterStatus.class)).isEqualTo(status);
-  }
-
-  @Test
-  @DisplayName("the numbers in an event keep their digits, and an event without JSON gets none")
-  void events() {
-    for (var content : List.of("\"json\":[1.10,0.12345678901234567890123]", "\"text\":\"Sold\"")) {
-      var json =
-          """
-          {"serializerId":33,"manifest":"Sold","size":2,"base64":"AQI=",%s}\
-          """
-              .formatted(content);
-      var event = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), ShownPayload.class);
-      assertThat(AdminJson.tree(event)).hasToString(json);
-    }
   }
 
   private static RaftStatus status(

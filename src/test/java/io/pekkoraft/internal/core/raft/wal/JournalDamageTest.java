@@ -175,37 +175,6 @@ class JournalDamageTest {
   }
 
   @Test
-  @DisplayName("the intact events of a damaged journal can still be read")
-  void readsIntactEvents() throws IOException {
-    try (Wal wal = open(directory)) {
-      appendLarge(wal, "a", 1, 20);
-      append(wal, "b", 1, 2);
-    }
-    Path copy = copyWith(SegmentFiles.list(directory).get(1), bytes -> flipped(bytes, 10_000));
-    List<String> read = new ArrayList<>();
-    try (var journal = ReadOnlyWal.open(copy)) {
-      assertThat(journal.damages()).singleElement().asString().contains("is damaged between");
-      assertThat(journal.persistenceIds()).containsExactly("a", "b");
-      var listener =
-          new ReadOnlyWal.Listener() {
-            @Override
-            public void event(ReadOnlyWal.Event event) {
-              read.add(event.persistenceId() + event.sequenceNr());
-            }
-
-            @Override
-            public void damage(String reason) {
-              read.add(reason);
-            }
-          };
-      journal.read("a", listener);
-      journal.read("b", listener);
-    }
-    // The listener receives the 21 intact events and one report of damage.
-    assertThat(read).hasSize(22).contains("a1", "a20", "b1", "b2", "the events 9 to 9 are lost");
-  }
-
-  @Test
   @DisplayName("damage to deleted events does not prevent the deletion of their segment")
   void damageToDeletedEvents() throws IOException {
     try (Wal wal = open(directory)) {
@@ -246,9 +215,9 @@ class JournalDamageTest {
       assertThatThrownBy(() -> writeAndDeleteSegments(wal))
           .hasMessageContainingAll(oldest + "] is damaged", "another record is in its place");
     }
-    try (var journal = ReadOnlyWal.open(directory)) {
-      assertThat(journal.persistenceIds()).as("the record was not copied").doesNotContain("gone");
-    }
+    assertThat(LogScan.run(directory, _ -> {}).index().persistenceIds())
+        .as("the record was not copied")
+        .doesNotContain("gone");
   }
 
   /**
@@ -284,9 +253,9 @@ class JournalDamageTest {
         .hasMessageContaining("has lost acknowledged writes")
         .hasMessageContaining(damaged.getFileName().toString())
         .hasMessageContaining("pekko-raft journal verify " + directory);
-    try (var journal = ReadOnlyWal.open(directory)) {
-      assertThat(journal.damages()).isNotEmpty();
-    }
+    var damages = new ArrayList<String>();
+    LogScan.run(directory, damages::add);
+    assertThat(damages).isNotEmpty();
   }
 
   private static byte[] flipped(byte[] bytes, int at) {

@@ -9,9 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.clock.TestClocks.Machine;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.testkit.Watchdog;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -82,22 +80,6 @@ public class ClusterClockTest {
     cluster.machines.forEach(it -> it.skew = ZERO);
     cluster.exchange();
     assertRight(a);
-  }
-
-  @Test
-  @DisplayName("a report keeps the field names that other nodes expect")
-  void reportFormat() {
-    var json =
-        """
-        {"wallMicros":1,"lines":{"line":{"offset":2,"since":3,"certainSince":4,"start":5},
-        "previous":null,"onProbation":{"offset":6,"since":7,"certainSince":8,"start":9},
-        "refutation":{"number":10,"stretch":{"firstMillis":11,"lastMillis":12}}}}
-        """
-            .getBytes(StandardCharsets.UTF_8);
-
-    var written = AdminJson.write(AdminJson.read(json, ClusterClock.Report.class));
-
-    assertThat(AdminJson.read(written, Object.class)).isEqualTo(AdminJson.read(json, Object.class));
   }
 
   @Test

@@ -4,14 +4,15 @@ import static io.pekkoraft.Futures.await;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.group.EntityTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.KeyValue;
-import io.pekkoraft.tool.demo.KeyValue.Get;
-import io.pekkoraft.tool.demo.KeyValue.Put;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +38,20 @@ public final class ScrapedNode implements AutoCloseable {
 
   private final ActorTestKit kit;
   private final RaftGroup group;
+
+  record Write(String value) implements Command<Long>, CborSerializable {}
+
+  /** Sums the lengths of the values. */
+  private static final class Lengths extends SumMachine {
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return newCommandHandlerBuilder()
+          .onCommand(
+              Write.class,
+              (sum, write) -> Effect().persist(sum + write.value().length()).thenReply(sum))
+          .build();
+    }
+  }
 
   /** One sample in the format of Prometheus. */
   public record Sample(String name, String labels, double value) {}
@@ -67,7 +82,7 @@ public final class ScrapedNode implements AutoCloseable {
   }
 
   RaftGroup spawn(String name) {
-    return RaftGroup.spawn(kit.system(), name, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
+    return RaftGroup.spawn(kit.system(), name, PeerId.setOf("p1", "p2", "p3"), Lengths::new);
   }
 
   ActorTestKit kit() {
@@ -79,8 +94,8 @@ public final class ScrapedNode implements AutoCloseable {
    */
   public ScrapedNode runWorkload() throws Exception {
     for (var i = 0; i < REQUESTS; i++) {
-      await(group.propose(new Put("key" + i, "x".repeat(VALUE_BYTES))));
-      await(group.read(new Get("key" + i)));
+      await(group.propose(new Write("x".repeat(VALUE_BYTES))));
+      await(group.read(new SumMachine.Get()));
     }
     EntityTraffic.get(kit.system()).of("Cart").completed(System.nanoTime(), false);
     var view = Optional.of(new ProjectionStatus.ViewSize(1, 100, List.of(), List.of(), List.of()));
