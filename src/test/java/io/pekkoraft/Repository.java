@@ -43,6 +43,6 @@ public final class Repository {
 
   /** Whether an entry of the class path holds the tests of a module. */
   public static boolean isTests(String entry) {
-    return entry.endsWith("test-classes") || isModule(entry) && entry.endsWith("-tests.jar");
+    return entry.endsWith("test-classes") || (isModule(entry) && entry.endsWith("-tests.jar"));
   }
 }

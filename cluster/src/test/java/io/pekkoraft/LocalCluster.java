@@ -175,7 +175,7 @@ public class LocalCluster implements AutoCloseable {
 
   public void awaitUp(String id) throws Exception {
     var cluster = Cluster.get(system(id));
-    awaitValue(() -> cluster.selfMember().status(), status -> status == MemberStatus.up());
+    awaitValue(() -> cluster.selfMember().status(), MemberStatus.up()::equals);
   }
 
   /** Stops a node abruptly, without leaving the cluster. */

@@ -17,7 +17,6 @@ class GossipAcceleratorTest {
   @DisplayName("a change of the membership reaches all nodes without Pekko's periodic gossip")
   void converges(@TempDir Path directory) throws Exception {
     try (var cluster = new LocalCluster(directory, "pekko.cluster.gossip-interval = 1h")) {
-      cluster.configureSeedNodes();
       var nodes = List.of(cluster.start("n1"), cluster.start("n2"));
 
       for (var node : nodes) {
