@@ -50,7 +50,7 @@ public final class DirectoryStore implements ObjectStore {
   private final Path root;
   private final CallTimeout timeout;
 
-  /** Creates a store on a local disk, whose calls have no timeout; see {@link ObjectStore#at}. */
+  /** Creates a store on a local disk, whose calls have no timeout. */
   public DirectoryStore(Path root) {
     this(root, CallTimeout.NONE);
   }

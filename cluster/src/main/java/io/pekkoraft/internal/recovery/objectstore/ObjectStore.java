@@ -2,10 +2,8 @@ package io.pekkoraft.internal.recovery.objectstore;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -28,29 +26,12 @@ import java.util.UUID;
  * Only {@link #create} can therefore decide a race.
  */
 public interface ObjectStore extends AutoCloseable {
-  /** The time limit for one request to a store that {@link #at} returns. */
+  /** The time limit for one request to the location of an archive. */
   Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
 
   /** Ends a sentence about a location that fails {@link #honorsConditionalWrites}. */
   String NO_CONDITIONAL_WRITES =
       "does not honor conditional writes (If-None-Match in S3, hard links in a directory).";
-
-  /**
-   * Returns the store for a location, without accessing the location.
-   *
-   * @param location a directory, or {@code s3://BUCKET/PREFIX}
-   * @throws IllegalArgumentException if the location is neither a directory path nor a valid S3
-   *     address
-   * @throws IllegalStateException if the location is in S3 and the AWS SDK is not on the class path
-   */
-  static ObjectStore at(String location) {
-    if (location.isBlank() || location.matches("(?is)\\W*\\w{2,}:/.*|s3:.*")) {
-      var address = S3Address.parse(location);
-      OptionalDependency.AWS_S3.requireFor("Archives in S3");
-      return new S3Store(address, REQUEST_TIMEOUT);
-    }
-    return new DirectoryStore(Path.of(location), CallTimeout.forFiles(REQUEST_TIMEOUT));
-  }
 
   /**
    * Creates the directory of a new location. No other method creates that directory, because a
