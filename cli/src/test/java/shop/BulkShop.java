@@ -3,7 +3,7 @@ package shop;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.store.replica.StoreCache;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -199,7 +199,7 @@ public final class BulkShop extends AllDirectives {
   /** Begins a pass without a throttle unless one runs. Returns whether one has checked all. */
   private boolean scrub() {
     if (scrubPass.isDone() && !scrubPass.join()) {
-      var scrub = Node.get(system).store().scrub().orElseThrow();
+      var scrub = JournalNode.get(system).store().scrub().orElseThrow();
       scrubPass = scrub.runPass().toCompletableFuture();
     }
     return scrubPass.getNow(false);

@@ -105,7 +105,7 @@ class ArchitectureTest {
           "org.rocksdb..",
           List.of("..store.rocksdb"),
           "io.micrometer..",
-          List.of("..metrics"),
+          List.of("..metrics", "..ops.plugin", "..node.journal"),
           "org.apache.pekko.cluster..",
           List.of(
               "..common.pekko",
@@ -113,7 +113,7 @@ class ArchitectureTest {
               "..internal.cluster.downing",
               "io.pekkoraft.projection.*"),
           "org.apache.pekko.http..",
-          List.of("..internal.node.http..", "..management"),
+          List.of("..internal.node.http..", "..management", "..ops.plugin", "..node.journal"),
           "org.apache.pekko.projection..",
           List.of("..projection.runtime", "io.pekkoraft.projection.*"),
           "org.apache.pekko.coordination..",

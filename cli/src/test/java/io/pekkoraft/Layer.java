@@ -11,6 +11,7 @@ import java.util.List;
 enum Layer {
   TOOL(14, "tool"),
   TEST_KIT(14, "testkit"),
+  JOURNAL_PLUGIN(14, "internal.node.journal"),
   LOCKS(13, "lock"),
   HTTP(13, "internal.node.http", "internal.node.management", "admin.management"),
   STORE(12, "store", "internal.node.operator"),
@@ -18,6 +19,7 @@ enum Layer {
   OPERATIONS(
       10,
       "internal.ops.erasure",
+      "internal.ops.plugin",
       "internal.ops.repair",
       "internal.ops.status",
       "internal.ops.metrics",

@@ -2,7 +2,7 @@ package io.pekkoraft;
 
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
 import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.EventReplacement;
@@ -34,7 +34,7 @@ public final class Repairs {
     this.system = system;
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);
-    this.changes = new EntityChanges(Node.get(system).client(), timeout, Namespace.DEFAULT);
+    this.changes = new EntityChanges(JournalNode.get(system).client(), timeout, Namespace.DEFAULT);
   }
 
   public CompletionStage<RepairReport> preview(CleanupScope cleanup) {
@@ -49,7 +49,7 @@ public final class Repairs {
 
   private CleanupRun runOf(CleanupScope cleanup) {
     return new CleanupRun(
-        system, cleanup, changes, Node.get(system).store().removalGuard()::requireUnused);
+        system, cleanup, changes, JournalNode.get(system).store().removalGuard()::requireUnused);
   }
 
   public CompletionStage<RepairReport> replaceEvent(

@@ -8,7 +8,7 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
@@ -260,7 +260,7 @@ sealed interface Step {
     }
 
     private static ClusterErasure erasureOf(ActorSystem<?> node) {
-      return Node.get(node).maintenance().erasure();
+      return JournalNode.get(node).maintenance().erasure();
     }
   }
 

@@ -4,6 +4,7 @@ import static io.pekkoraft.testkit.CustomerEvents.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
@@ -159,7 +160,7 @@ final class CustomerViewLoad {
           var host = anyHost();
           var process = host.process();
           return host.request(() ->
-              io.pekkoraft.internal.node.Node.get(process.system())
+              JournalNode.get(process.system())
                   .maintenance()
                   .erasure()
                   .erase(request, SHORT_ERASURE, process::execute));

@@ -6,6 +6,7 @@ import io.pekkoraft.Tickets;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
@@ -267,12 +268,11 @@ final class DisasterCluster {
 
   /** Sends a command to any host. The result fails if that host stops before it has answered. */
   private <R> CompletableFuture<R> ctl(
-      String command, Function<io.pekkoraft.internal.node.Node, CompletionStage<R>> send) {
+      String command, Function<JournalNode, CompletionStage<R>> send) {
     var host = anyHost();
     var process = host.process();
     hosts.record("OPERATOR ctl " + command + " on " + host);
-    var result =
-        host.request(() -> send.apply(io.pekkoraft.internal.node.Node.get(process.system())));
+    var result = host.request(() -> send.apply(JournalNode.get(process.system())));
     failWhenKilled(process, result);
     return result.whenComplete((done, failure) ->
         hosts.note(

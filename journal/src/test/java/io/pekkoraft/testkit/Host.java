@@ -27,6 +27,8 @@ import io.pekkoraft.internal.core.group.SimulatedRuntime;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.node.JournalEnvironment;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.NodeEnvironment;
 import io.pekkoraft.internal.node.NodeExtension;
 import io.pekkoraft.internal.store.EventRequest;
@@ -85,6 +87,7 @@ final class Host {
   private int copies;
   private PekkoClusterModel cluster;
   private io.pekkoraft.internal.node.Node node;
+  private JournalNode journal;
   private Config ownSettings = ConfigFactory.empty();
   private boolean savesTables = true;
   private boolean isGivenUp;
@@ -188,10 +191,11 @@ final class Host {
             volume.disk::detectedLosses),
         new NodeEnvironment(
             (system, setup) -> new ClusterPlacement(system, setup, cluster, Optional.of(volume)),
+            /* isReal= */ false),
+        new JournalEnvironment(
             () -> new ObservedReplica(hosts.commitOracle()),
             /* cores= */ 2,
-            hosts.hasFullPages() ? Long.MAX_VALUE : READER_BYTES,
-            /* isReal= */ false));
+            hosts.hasFullPages() ? Long.MAX_VALUE : READER_BYTES));
   }
 
   private ActorSystemSetup withArchive(ActorSystemSetup setup) {
@@ -216,6 +220,7 @@ final class Host {
     system.registerExtension(NodeExtension.getInstance());
 
     node = io.pekkoraft.internal.node.Node.get(system);
+    journal = JournalNode.get(system);
     node.ready()
         .exceptionally(failure -> {
           refused(failure);
@@ -359,12 +364,12 @@ final class Host {
   }
 
   <R> CompletableFuture<R> ask(EventRequest<R> request) {
-    return request(() -> node.client().ask(request, REQUEST_TIMEOUT));
+    return request(() -> journal.client().ask(request, REQUEST_TIMEOUT));
   }
 
   /** Passes a request to this host's own writer of a group, in the name of any sender. */
   void submit(int group, WriterRequest request) {
-    process.execute(() -> node.store().writers().of(group).submit(List.of(request)));
+    process.execute(() -> journal.store().writers().of(group).submit(List.of(request)));
   }
 
   /** A host that can't save a newer table goes on with the one that it has. */
@@ -395,14 +400,14 @@ final class Host {
   /** Asks the leaders of all event groups to hand over to another peer. */
   void transferLeaderships() {
     process.execute(
-        () -> node.store().groups().forEach(group -> group.admin().transferLeadership()));
+        () -> journal.store().groups().forEach(group -> group.admin().transferLeadership()));
   }
 
   /** The last index in the log of each event group's leader. */
   CompletableFuture<List<LogIndex>> lastIndexes() {
     return request(() ->
             CompletionStages.all(
-                node.store().groups().stream().map(it -> it.admin().leader()).toList()))
+                journal.store().groups().stream().map(it -> it.admin().leader()).toList()))
         .thenApply(all -> all.stream().map(it -> it.orElseThrow().lastIndex()).toList());
   }
 
@@ -424,7 +429,7 @@ final class Host {
 
   /** Only for a running host, after {@link Hosts#useArchive}. */
   ArchiveStatus archiveStatus() {
-    return node.archive().orElseThrow().status();
+    return journal.archive().orElseThrow().status();
   }
 
   CompletableFuture<HealthReport> health() {

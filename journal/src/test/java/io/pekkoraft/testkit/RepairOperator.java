@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
 import io.pekkoraft.internal.ops.repair.CleanupScope;
@@ -110,8 +111,8 @@ final class RepairOperator {
     }
   }
 
-  private static io.pekkoraft.internal.node.Node nodeOf(Host server) {
-    return io.pekkoraft.internal.node.Node.get(server.process().system());
+  private static JournalNode nodeOf(Host server) {
+    return JournalNode.get(server.process().system());
   }
 
   private <R> CompletableFuture<R> runOn(Node process, Supplier<CompletionStage<R>> send) {

@@ -6,6 +6,7 @@ import io.pekkoraft.Tickets;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.WriteGate;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.recovery.archive.OrderlyStop;
 import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
 import io.pekkoraft.internal.store.TestEvents;
@@ -198,9 +199,8 @@ public final class StopScenarios {
   private static <R> CompletableFuture<R> operate(
       Host host, Function<OrderlyStop, CompletionStage<R>> command) {
     var system = host.process().system();
-    return host.request(() ->
-        command.apply(
-            io.pekkoraft.internal.node.Node.get(system).archive().orElseThrow().orderlyStop()));
+    return host.request(
+        () -> command.apply(JournalNode.get(system).archive().orElseThrow().orderlyStop()));
   }
 
   private void closeUnderLoad(Host host) {

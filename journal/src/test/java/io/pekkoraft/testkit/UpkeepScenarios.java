@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.store.replica.Checkpoint.Purpose;
@@ -242,7 +242,7 @@ public final class UpkeepScenarios {
   private static Set<String> eraseOnRequest(UpkeepLoad load, UpkeepLoad.Secret secret) {
     load.delete(secret);
     var asked = load.hosts.host(1);
-    var erasure = Node.get(asked.process().system()).maintenance().erasure();
+    var erasure = JournalNode.get(asked.process().system()).maintenance().erasure();
     var request = ErasureRequest.ofAll();
     var began = load.hosts.time();
     var activities = new TreeSet<String>();
@@ -330,7 +330,7 @@ public final class UpkeepScenarios {
           var secret = load.writeToTables();
           load.delete(secret);
           var asked = load.hosts.host(1);
-          var erasure = Node.get(asked.process().system()).maintenance().erasure();
+          var erasure = JournalNode.get(asked.process().system()).maintenance().erasure();
           var request = ErasureRequest.ofAll();
           var began = load.hosts.time();
           load.await(asked.request(() -> erasure.begin(request)));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
-import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -291,7 +291,7 @@ public final class ViewMaintenanceScenarios {
   }
 
   private List<Problem.Kind> problems() {
-    var all = request(system -> ClusterMonitor.get(system).projections().orElseThrow().problems());
+    var all = request(system -> JournalNode.get(system).maintenance().projections().problems());
     return await(all).stream().map(Problem::kind).toList();
   }
 

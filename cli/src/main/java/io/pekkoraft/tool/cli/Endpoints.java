@@ -172,6 +172,7 @@ final class Endpoints {
     for (var endpoint : endpoints) {
       try {
         var response = send(endpoint, request, result);
+        requireJournal(endpoint, request, response);
         if (response.status() != UNAVAILABLE) {
           return response;
         }
@@ -241,6 +242,7 @@ final class Endpoints {
         if (download.hasBegun()) {
           return download;
         } else if (response.isFromNode()) {
+          requireJournal(endpoint, request, response);
           throw response.failure();
         }
         failures.add(endpoint + ": " + notFromNode(response));
@@ -251,6 +253,28 @@ final class Endpoints {
       }
     }
     throw noResponse(failures, false);
+  }
+
+  /** Throws if the request has failed because the node does not have the journal module. */
+  private void requireJournal(URI endpoint, Request request, Response<?> response) {
+    if (!MissingJournal.mayExplain(request.path(), response)) {
+      return;
+    }
+    Optional<String> explanation;
+    try {
+      explanation =
+          send(
+                  endpoint,
+                  new Request(false, "/raft/cluster", new byte[0]),
+                  MissingJournal.Overview.class)
+              .result()
+              .flatMap(MissingJournal.Overview::explanation);
+    } catch (NoResponseException e) {
+      return; // The caller reports the node's own response.
+    }
+    if (explanation.isPresent()) {
+      throw new CommandException(ExitCode.FAILED, explanation.get());
+    }
   }
 
   private static String notFromNode(Response<?> response) {

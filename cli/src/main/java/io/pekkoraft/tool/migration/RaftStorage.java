@@ -5,6 +5,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -103,10 +104,9 @@ public final class RaftStorage {
    * Node#ready}).
    */
   public RaftStorage(ActorSystem<?> system, Namespace namespace) {
-    var node = Node.get(system);
-    node.ready().toCompletableFuture().join();
+    Node.get(system).ready().toCompletableFuture().join();
     this.system = system;
-    this.client = node.client();
+    this.client = JournalNode.get(system).client();
     this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
     this.namespace = namespace;
     this.directory = Path.of(DataDirectory.of(system));

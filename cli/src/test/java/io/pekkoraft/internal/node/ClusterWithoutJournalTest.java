@@ -24,6 +24,7 @@ import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.lock.Locks;
@@ -245,9 +246,13 @@ class ClusterWithoutJournalTest {
     awaitValue(() -> await(sum.read(new Get()).exceptionally(failure -> -1L)), it -> it == 7);
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
   @DisplayName("ctl and the console work, and each request for the journal says that there is none")
-  void operations() throws Exception {
+  void operations(boolean hasJournalModule) throws Exception {
+    if (!hasJournalModule) {
+      nodes.configure(NodePlugin.SETTING + " = null");
+    }
     startAlone("n1");
     var endpoint = endpointOf("n1");
 
@@ -275,6 +280,7 @@ class ClusterWithoutJournalTest {
     var http = new HttpTestClient(URI.create(endpoint).getPort());
     assertThat(http.get("/raft/cluster").is(200).json().get("eventStore").booleanValue()).isFalse();
     http.get("/health/ready").is(200);
+    assertThat(NodePlugin.of(nodes.system("n1")).routes().isEmpty()).isEqualTo(!hasJournalModule);
 
     var store = RaftStore.get(nodes.system("n1"));
     List.<Runnable>of(

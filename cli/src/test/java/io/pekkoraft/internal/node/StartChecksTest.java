@@ -61,7 +61,7 @@ class StartChecksTest {
   }
 
   private static void checkpoint(ActorSystem<?> system) throws Exception {
-    for (var group : Node.get(system).store().groups()) {
+    for (var group : JournalNode.get(system).store().groups()) {
       for (var peer : group.admin().peers()) {
         await(group.admin().takeSnapshot(peer, Notebook.TIMEOUT));
       }
@@ -118,7 +118,7 @@ class StartChecksTest {
         .hasMessageContaining("Set it to 3");
     var cluster = startCluster();
     writeFifty(cluster.get(2), "a.bc", "c");
-    assertThat(Node.get(cluster.get(2)).store().groups()).hasSize(3);
+    assertThat(JournalNode.get(cluster.get(2)).store().groups()).hasSize(3);
   }
 
   @Test

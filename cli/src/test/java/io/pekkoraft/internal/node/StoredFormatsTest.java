@@ -410,15 +410,21 @@ class StoredFormatsTest {
       app.deposit("deleted", 9);
       writeRepairsAndViews(app);
       // This leaves a gap for a rebuild. In the data of 0.3.0, the deletion of the entity does.
-      await(Node.get(app.system).client().ask(new DeleteEvents("Account|deleted", 1), TIMEOUT));
+      await(
+          JournalNode.get(app.system)
+              .client()
+              .ask(new DeleteEvents("Account|deleted", 1), TIMEOUT));
       await(RaftStore.get(app.system).storedEntities().delete("Account|deleted"));
       // With several groups, the sweep would follow only after a second.
-      await(Node.get(app.system).client().sweep("Account|deleted", /* expiredTo= */ 0, TIMEOUT));
+      await(
+          JournalNode.get(app.system)
+              .client()
+              .sweep("Account|deleted", /* expiredTo= */ 0, TIMEOUT));
       views.writeBeforeSnapshots();
       machines.remind("first");
       machines.acquireLock();
       await(app.sum.propose(new SumMachine.Add(40)));
-      for (var group : Node.get(app.system).store().groups()) {
+      for (var group : JournalNode.get(app.system).store().groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
       }
       await(app.sum.admin().takeSnapshot(PEER, TIMEOUT));

@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -183,7 +183,7 @@ class EntityCommandsTest {
   @Test
   @DisplayName("a type is shown without its classes, and removed with --yes")
   void removesType() throws Exception {
-    var client = Node.get(kit.system()).client();
+    var client = JournalNode.get(kit.system()).client();
     for (var written :
         IntStream.range(0, 1200)
             .mapToObj(

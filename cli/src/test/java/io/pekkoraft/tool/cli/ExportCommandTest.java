@@ -21,7 +21,7 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Programs;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
@@ -134,7 +134,7 @@ class ExportCommandTest {
   }
 
   private <R> CompletionStage<R> ask(IdRequest<R> request) {
-    return Node.get(system).client().ask(request, Duration.ofSeconds(60));
+    return JournalNode.get(system).client().ask(request, Duration.ofSeconds(60));
   }
 
   private Payload payload(Object value) {

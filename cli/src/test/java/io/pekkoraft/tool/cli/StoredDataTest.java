@@ -12,7 +12,7 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -111,7 +111,7 @@ class StoredDataTest {
   }
 
   private void store(IdRequest<?> request) throws Exception {
-    await(Node.get(system).client().ask(request, Notebook.TIMEOUT));
+    await(JournalNode.get(system).client().ask(request, Notebook.TIMEOUT));
   }
 
   private static Payload json(String className, String text) {

@@ -9,18 +9,15 @@ import io.pekkoraft.internal.cluster.placement.cluster.GossipAccelerator;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DurableStorage;
-import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.group.PeerDataCheck;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.ops.status.RolloutLatch;
-import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupScope;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
-import io.pekkoraft.internal.store.client.EventClient;
-import io.pekkoraft.internal.store.rocksdb.RocksDbDependency;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -29,10 +26,8 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * The extension that assembles a node from the lower layers of the library and starts them in the
- * required order: a {@link ClusterNode}, the {@link EventStore} (unless the application runs
- * without the replicated journal), the Raft peers, and finally backups and status reporting. The
- * {@code ClusterNode} runs Raft groups on the Pekko Cluster, and the event store holds the data of
- * the replicated journal, the library's Pekko Persistence plugin.
+ * required order: a {@link ClusterNode}, the {@link NodePlugin}, the Raft peers, and finally
+ * backups and status reporting. The {@code ClusterNode} runs Raft groups on the Pekko Cluster.
  *
  * <p>{@link NodeExtension} normally creates this extension while the actor system starts. An
  * application that only spawns its own peers with {@code RaftGroup} does not need it. Thread-safe.
@@ -50,35 +45,19 @@ public final class Node implements Extension {
 
   private final ClusterNode cluster;
 
-  /**
-   * The event store. This field and {@link #maintenance} are empty on a node that runs without the
-   * replicated journal.
-   */
-  private final Optional<EventStore> store;
-
-  private final Optional<StoreMaintenance> maintenance;
-
   private Node(ActorSystem<?> system) {
     ClusterNode.reportStarting(system);
     var environment = NodeEnvironment.of(system);
     var config = system.settings().config();
+    var plugin = NodePlugin.of(system);
 
     // 1. Run the checks that can be made before the write-ahead log and the databases are opened.
     var raft = PeerSettings.create(DataDirectory.settingsOf(system));
-    var replicas = StoreSettings.of(system).replicas();
-    Optional<EventStore.Settings> storeSettings;
-    if (IncludedConfigs.isWithoutJournal(config)) {
-      JournalSettingsCheck.run(config);
-      storeSettings = Optional.empty();
-    } else {
-      storeSettings = Optional.of(EventStore.Settings.of(system, raft));
-    }
+    var setup = plugin.configure(StoreSettings.of(system).replicas(), raft);
     ClusterNode.checkSettings(system, environment.isReal);
-    if (storeSettings.isPresent() && environment.isReal && Placement.hasDataDir(system)) {
-      RocksDbDependency.require();
-    }
     var storesData = environment.isReal && Placement.hasDataDir(system);
     if (storesData) {
+      plugin.checkStorage();
       DurableStorage.require(system);
     }
     DataDirectory.requireNoRestore(DataDirectory.of(system), IllegalStateException::new);
@@ -90,19 +69,15 @@ public final class Node implements Extension {
     }
 
     // 2. Create the placement, which assigns replicas to nodes.
-    var setup =
-        storeSettings
-            .map(it -> it.placementSetup(replicas, environment))
-            .orElseGet(() -> Placement.Setup.withoutEventGroups(replicas, raft));
     var placement =
         Placement.isClusterNode(system)
             ? environment.clusterPlacement.apply(system, setup)
             : new LocalPlacement(system, setup);
     this.cluster = new ClusterNode(system, placement);
 
-    // 3. Start the event store. It must exist before the peers start, so that it is notified of
-    // every election.
-    this.store = storeSettings.map(it -> new EventStore(system, it, placement, environment));
+    // 3. Start the plug-in. It must run before the peers start, so that it is notified of every
+    // election.
+    plugin.beforePeers(placement);
     if (environment.isReal && !config.hasPath(MIGRATING)) {
       DataDirectory.deleteMigrationProgress(DataDirectory.of(system));
     }
@@ -117,9 +92,8 @@ public final class Node implements Extension {
     var temporaryFiles =
         storesData ? DataDirectory.of(system) : System.getProperty("java.io.tmpdir");
     var machines = new MachineSnapshots(system, placement, temporaryFiles);
-    this.maintenance = store.map(it -> new StoreMaintenance(system, cluster, it, machines));
-    BackupNode.get(system)
-        .include(new BackupScope(placement, machines, maintenance.map(it -> it.eventGroups())));
+    var contributor = plugin.afterPeers(cluster, machines);
+    BackupNode.get(system).include(new BackupScope(placement, machines, contributor));
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(
@@ -127,7 +101,7 @@ public final class Node implements Extension {
                 placement::roster,
                 placement.machines(),
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown),
-                maintenance.map(it -> it.monitored())));
+                placement.eventGroupCount()));
     var rollout = new RolloutLatch(system);
     if (placement.hasNewDataDir()) {
       rollout.hold(placement.opened());
@@ -170,41 +144,5 @@ public final class Node implements Extension {
 
   public Placement placement() {
     return cluster.placement();
-  }
-
-  /**
-   * Returns the event store of this node.
-   *
-   * @throws IllegalStateException if this node runs without the replicated journal
-   */
-  public EventStore store() {
-    return store.orElseThrow(() -> new IllegalStateException(IncludedConfigs.NO_JOURNAL));
-  }
-
-  /**
-   * Returns the maintenance services of the event store, such as the archive (the continuous
-   * backup) and erasure (the removal of deleted data from the files).
-   *
-   * @throws IllegalStateException if this node runs without the replicated journal
-   */
-  public StoreMaintenance maintenance() {
-    return maintenance.orElseThrow(() -> new IllegalStateException(IncludedConfigs.NO_JOURNAL));
-  }
-
-  /**
-   * Returns the client that sends requests to the event store.
-   *
-   * @throws IllegalStateException if this node runs without the replicated journal
-   */
-  public EventClient client() {
-    return store().client();
-  }
-
-  /**
-   * Returns this node's part of the event store's archive (its continuous backup), or empty if the
-   * archive is off. The archive is always off on a node without the replicated journal.
-   */
-  public Optional<ArchiveNode> archive() {
-    return maintenance.flatMap(it -> it.archive());
   }
 }

@@ -2,16 +2,13 @@ package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.group.MovableStateMachine;
-import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The dependencies of a {@link Node} that differ between production and simulation, such as the
- * connection to Pekko Cluster and the number of cores.
+ * connection to Pekko Cluster.
  *
  * <p>In production, the node uses the real environment. The simulator passes its own instance to
  * the actor system as a {@link Setup}, together with the setups that replace the clock, the
@@ -19,9 +16,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class NodeEnvironment extends Setup {
   final BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement;
-  final Supplier<MovableStateMachine<?>> replica;
-  final int cores;
-  final long maxReaderBytes;
   final boolean isReal;
 
   /**
@@ -29,22 +23,13 @@ public final class NodeEnvironment extends Setup {
    *
    * @param clusterPlacement creates the placement, which assigns replicas to nodes, and connects it
    *     to Pekko Cluster and to the disk
-   * @param replica creates the state machine of an event group (a Raft group of the event store)
-   * @param maxReaderBytes an upper limit on the bytes that the node's persistence queries read
-   *     ahead. The node's {@code MemoryBudget} also limits these bytes, and the lower limit applies
    * @param isReal false in a simulation. The node then skips some checks and services that need a
    *     real Pekko Cluster, RocksDB or a real file system
    */
   public NodeEnvironment(
       BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement,
-      Supplier<MovableStateMachine<?>> replica,
-      int cores,
-      long maxReaderBytes,
       boolean isReal) {
     this.clusterPlacement = clusterPlacement;
-    this.replica = replica;
-    this.cores = cores;
-    this.maxReaderBytes = maxReaderBytes;
     this.isReal = isReal;
   }
 
@@ -53,9 +38,6 @@ public final class NodeEnvironment extends Setup {
   }
 
   private static NodeEnvironment real() {
-    var cores = Runtime.getRuntime().availableProcessors();
-
-    return new NodeEnvironment(
-        ClusterPlacement::new, ReplicaStateMachine::new, cores, Long.MAX_VALUE, true);
+    return new NodeEnvironment(ClusterPlacement::new, true);
   }
 }

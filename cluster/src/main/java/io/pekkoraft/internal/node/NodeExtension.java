@@ -8,6 +8,7 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
@@ -44,11 +45,11 @@ public final class NodeExtension extends ExtensionId<Extension> {
 
   private static Extension start(ActorSystem<?> system) {
     var config = system.settings().config();
-    if (startsNode(system)) {
-      var node =
-          IncludedConfigs.hasPersistence(config) ? PluginStart.run(system) : Node.get(system);
+    var plugin = NodePlugin.of(system);
+    if (plugin.startsWithSystem(runsMachineGroups(system))) {
+      plugin.aroundStart(() -> Node.get(system));
       if (config.getBoolean(DataDirectory.TEMPORARY)) {
-        awaitIfAlone(system, node);
+        awaitIfAlone(system, Node.get(system));
       }
       if (NodeEnvironment.of(system).isReal) {
         PekkoHooks.check(system);
@@ -58,21 +59,14 @@ public final class NodeExtension extends ExtensionId<Extension> {
   }
 
   /**
-   * Returns true if a node must start with the actor system. A test that uses Pekko's persistence
-   * plugins for tests (see {@link TestPlugins}) normally needs no node, because these plugins
-   * replace the replicated journal (this library's Pekko Persistence plugin).
-   *
-   * <p>The exception is a node that is configured without the replicated journal. Such a node
-   * exists to run the application's own Raft state machines, which the test plugins do not replace.
-   * It therefore starts even in such a test, provided that it is configured to use a temporary data
-   * directory (the directory in which a node stores its data).
+   * Returns true if the node is needed for machine groups. A test that uses Pekko's persistence
+   * plugins for tests (see {@link TestPlugins}) gets a node only if it has a temporary data
+   * directory.
    */
-  private static boolean startsNode(ActorSystem<?> system) {
+  private static boolean runsMachineGroups(ActorSystem<?> system) {
     var config = system.settings().config();
-    if (IncludedConfigs.isWithoutJournal(config)) {
-      return !TestPlugins.areUsedBy(system) || config.getBoolean(DataDirectory.TEMPORARY);
-    }
-    return IncludedConfigs.hasPersistence(config) && !TestPlugins.areUsedBy(system);
+    return IncludedConfigs.hasCluster(config)
+        && (!TestPlugins.areUsedBy(system) || config.getBoolean(DataDirectory.TEMPORARY));
   }
 
   /**

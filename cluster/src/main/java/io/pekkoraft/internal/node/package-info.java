@@ -1,8 +1,7 @@
 /**
  * The highest layer of the library, which assembles a running node. {@code Node} combines the
- * cluster support, the event store (if the application uses the replicated journal), backups and
- * status reporting. The extensions in this package are the entry points that Pekko runs while an
- * actor system starts.
+ * cluster support, a plug-in (such as the replicated journal), backups and status reporting. The
+ * extensions in this package are the entry points that Pekko runs while an actor system starts.
  *
  * <p>The subpackages give operators access to a running node: {@code operator} reads stored data
  * and controls the placement of replicas, {@code http} contains the admin routes and the web

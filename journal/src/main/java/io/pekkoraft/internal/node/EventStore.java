@@ -47,9 +47,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * that routes each request to the right node. A writer is an actor on the leader of an event group
  * that validates requests and proposes their writes to the group.
  *
- * <p>{@link Node} creates this object after the {@link ClusterNode} and before the Raft peers
- * start, so that the writers do not miss an election that a local peer wins. The services that need
- * running peers are in {@link StoreMaintenance}. Thread-safe.
+ * <p>{@link JournalNode} creates this object after the {@link ClusterNode} and before the Raft
+ * peers start, so that the writers do not miss an election that a local peer wins. The services
+ * that need running peers are in {@link StoreMaintenance}. Thread-safe.
  */
 public final class EventStore {
   private static final Duration BIAS_INTERVAL = Duration.ofSeconds(1);
@@ -97,7 +97,7 @@ public final class EventStore {
           NodeErasure.get(system).maxHold());
     }
 
-    Placement.Setup placementSetup(int replicas, NodeEnvironment environment) {
+    Placement.Setup placementSetup(int replicas, JournalEnvironment environment) {
       return new Placement.Setup(
           groups, replicas, environment.replica, LastCommittedWrite::timeIn, raft);
     }
@@ -107,8 +107,7 @@ public final class EventStore {
    * Starts the components of the event store. This constructor blocks while the databases are
    * opened.
    */
-  EventStore(
-      ActorSystem<?> system, Settings settings, Placement placement, NodeEnvironment environment) {
+  EventStore(ActorSystem<?> system, Settings settings, Placement placement) {
     this.system = system;
     this.settings = settings;
     this.placement = placement;
@@ -119,7 +118,7 @@ public final class EventStore {
     this.replicas =
         Placement.hasDataDir(system) ? Optional.of(NodeStore.get(system)) : Optional.empty();
     replicas.ifPresent(this::open);
-    replicas.filter(own -> environment.isReal).ifPresent(this::checkArchiveLocation);
+    replicas.filter(own -> NodeEnvironment.of(system).isReal).ifPresent(this::checkArchiveLocation);
     this.scrub = replicas.map(own -> new Scrub(system, settings.scrub(), own, placement));
     Health.get(system).require("wal", this::walProblems);
 
@@ -132,7 +131,7 @@ public final class EventStore {
             Placement.GROUP_PREFIX,
             raft,
             clock,
-            environment.cores,
+            JournalEnvironment.of(system).cores,
             placement::formatVersion,
             placement::evictions,
             ProjectionRules.DECIDER,

@@ -6,7 +6,6 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
 import io.pekkoraft.internal.ops.erasure.NodeErasure;
 import io.pekkoraft.internal.ops.erasure.OutvotedFiles;
-import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.backup.EventGroups;
@@ -29,7 +28,7 @@ public final class StoreMaintenance {
   private final Optional<ArchiveNode> archive;
   private final ClusterErasure erasure;
   private final OutvotedFiles outvotedFiles;
-  private final ClusterMonitor.Store monitored;
+  private final ProjectionMonitor projections;
 
   StoreMaintenance(
       ActorSystem<?> system, ClusterNode cluster, EventStore store, MachineSnapshots machines) {
@@ -68,20 +67,15 @@ public final class StoreMaintenance {
             placement,
             store.replicas().map(NodeStore::quarantine),
             RaftDispatchers.blocking(system));
-    this.monitored =
-        new ClusterMonitor.Store(
-            placement.layout(),
-            new ProjectionMonitor(system, placement, client),
-            () -> archive.map(ArchiveNode::status),
-            ownErasure::awaitedViews);
+    this.projections = new ProjectionMonitor(system, placement, client);
   }
 
   EventGroups eventGroups() {
     return eventGroups;
   }
 
-  ClusterMonitor.Store monitored() {
-    return monitored;
+  public ProjectionMonitor projections() {
+    return projections;
   }
 
   /** Returns this node's part of the continuous archive, or empty if the archive is off. */

@@ -12,7 +12,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
@@ -178,7 +178,7 @@ public final class Backups {
   }
 
   private Optional<ArchiveNode> archiveNode() {
-    return Node.find(system).flatMap(Node::archive);
+    return JournalNode.find(system).flatMap(JournalNode::archive);
   }
 
   private <T> CompletionStage<T> withArchive(Function<ArchiveNode, CompletionStage<T>> command) {

@@ -7,8 +7,7 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.admin.InstanceRetirement;
 import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionReader;
@@ -70,8 +69,8 @@ public final class ProjectionAdmin {
 
   ProjectionAdmin(ActorSystem<?> system) {
     this.system = system;
-    var client = Node.get(system).client(); // This starts the event store, which the monitor needs.
-    this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
+    var client = JournalNode.get(system).client();
+    this.monitor = JournalNode.get(system).maintenance().projections();
     this.reader = new ProjectionReader(system, client, monitor);
     this.callbacks = RaftDispatchers.clients(system);
   }

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -71,9 +72,8 @@ public final class RaftStore implements Extension {
    *     directory belongs to another cluster
    */
   public CompletionStage<Done> ready() {
-    var node = Node.get(system);
-    node.store(); // This throws if the cluster has no event store.
-    return node.ready();
+    JournalNode.get(system).store(); // This throws if the cluster has no event store.
+    return Node.get(system).ready();
   }
 
   /**
@@ -117,7 +117,7 @@ public final class RaftStore implements Extension {
    *     stops the wait, but not the erasure
    */
   public CompletableFuture<Done> erase() {
-    return Node.get(system)
+    return JournalNode.get(system)
         .maintenance()
         .erasure()
         .erase(
@@ -141,7 +141,7 @@ public final class RaftStore implements Extension {
    * commands to these groups, and do not change their members.
    */
   public List<RaftGroup> groups() {
-    return Node.get(system).store().groups();
+    return JournalNode.get(system).store().groups();
   }
 
   /**

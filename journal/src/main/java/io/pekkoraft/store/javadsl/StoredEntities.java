@@ -4,7 +4,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
@@ -56,7 +56,7 @@ public final class StoredEntities {
     var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.reader = new EntityReader(system, namespace);
-    this.changes = new EntityChanges(Node.get(system).client(), timeout, namespace);
+    this.changes = new EntityChanges(JournalNode.get(system).client(), timeout, namespace);
   }
 
   /**
@@ -163,7 +163,7 @@ public final class StoredEntities {
             /* force= */ false);
     return delete(persistenceId)
         .thenCompose(existed ->
-            Node.get(system)
+            JournalNode.get(system)
                 .maintenance()
                 .erasure()
                 .erase(request, confirmed, timeout, callbacks)

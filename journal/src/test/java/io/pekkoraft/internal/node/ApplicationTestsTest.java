@@ -99,7 +99,7 @@ class ApplicationTestsTest {
                   CurrentLastSequenceNumberByPersistenceIdQuery.class,
                   RaftReadJournal.Identifier());
       assertThat(await(query.currentLastSequenceNumberByPersistenceId("Cart|1"))).contains(3L);
-      var admin = Node.get(system).store().groups().get(0).admin();
+      var admin = JournalNode.get(system).store().groups().get(0).admin();
       await(admin.takeSnapshot(admin.peers().iterator().next(), Notebook.TIMEOUT));
       var data = Path.of(DataDirectory.of(system));
       assertThat(data.resolve("snapshots")).isNotEmptyDirectory();

@@ -52,7 +52,7 @@ class OneJvmStartTest {
   private void writeToEachGroup(int groups) throws Exception {
     for (var group = 0; group < groups; group++) {
       var append = TestEvents.append(TestEvents.idInGroup("Account", group, groups), 1, 1);
-      await(Node.get(kit.system()).client().ask(append, TIMEOUT));
+      await(JournalNode.get(kit.system()).client().ask(append, TIMEOUT));
     }
   }
 

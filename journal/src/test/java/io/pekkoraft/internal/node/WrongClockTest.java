@@ -102,7 +102,7 @@ class WrongClockTest {
 
     ClusterClock.get(node).shiftWallClock(YEAR);
     write(node, "during");
-    await(Node.get(node).client().ask(new DeleteEntity("Note|secret", 1), Notebook.TIMEOUT));
+    await(JournalNode.get(node).client().ask(new DeleteEntity("Note|secret", 1), Notebook.TIMEOUT));
     awaitWarning(node, "The clock of local is 31536000 s ahead. The time is uncertain.*");
     ClusterClock.get(node).shiftWallClock(Duration.ZERO);
 

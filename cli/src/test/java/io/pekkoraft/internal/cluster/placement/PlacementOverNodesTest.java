@@ -17,6 +17,7 @@ import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.repair.CleanupScope;
@@ -75,7 +76,7 @@ class PlacementOverNodesTest {
 
   /** Writes past Cluster Sharding, which starts no shard while a member is unreachable. */
   private void writeFirstEvent(String node, String persistenceId) throws Exception {
-    var client = Node.get(nodes.system(node)).client();
+    var client = JournalNode.get(nodes.system(node)).client();
     await(client.ask(TestEvents.append(persistenceId, 1, 1), Duration.ofMinutes(1)));
   }
 

@@ -20,6 +20,7 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi;
 import io.pekkoraft.internal.projection.state.ProjectionGap;
@@ -111,7 +112,7 @@ class NodeErasureTest {
 
   private static void store(ActorSystem<?> node, EventRequest.IdRequest<?> request)
       throws Exception {
-    await(Node.get(node).client().ask(request, Notebook.TIMEOUT));
+    await(JournalNode.get(node).client().ask(request, Notebook.TIMEOUT));
   }
 
   private static Payload payload(Marker marker) {
@@ -263,7 +264,7 @@ class NodeErasureTest {
     Files.move(notes, directory.resolve("moved"));
     Files.createFile(notes);
 
-    var erasure = Node.get(node).maintenance().erasure();
+    var erasure = JournalNode.get(node).maintenance().erasure();
     var request = ErasureApi.ErasureRequest.ofAll();
     await(erasure.begin(request));
     awaitUntil(() ->
@@ -324,7 +325,7 @@ class NodeErasureTest {
   void besideDamage() throws Exception {
     var twoGroups = "pekko-raft.event-store.groups = 2\n";
     var node = systems.start("one", SETTINGS + SHORT_DEADLINE + twoGroups);
-    var sound = Node.get(node).client().layout().numberOfSlice(Slices.sliceOf("State|a"));
+    var sound = JournalNode.get(node).client().layout().numberOfSlice(Slices.sliceOf("State|a"));
     store(node, state(1, secret));
     var other = NodeStore.get(node).replica(RaftStore.groupName(1 - sound), LocalPlacement.PEER);
     other.markDamaged(awaitValue(other::databaseNumber, it -> it > 0), "is wrong", false);
@@ -383,7 +384,7 @@ class NodeErasureTest {
     secretForStalledView(node);
     // It keeps the mark of the erasure from being removed.
     var slice = Slices.sliceOf("Note|a");
-    var group = RaftStore.groupName(Node.get(node).client().layout().numberOfSlice(slice));
+    var group = RaftStore.groupName(JournalNode.get(node).client().layout().numberOfSlice(slice));
     var backup = NodeStore.get(node).pin(group, LocalPlacement.PEER);
 
     store(node, new EventRequest.DeleteEvents("Note|a", 1));
@@ -439,7 +440,7 @@ class NodeErasureTest {
     var group =
         Node.get(node)
             .placement()
-            .group(Node.get(node).client().layout().numberOfSlice(change.slice()));
+            .group(JournalNode.get(node).client().layout().numberOfSlice(change.slice()));
     assertThat(secret.filesIn(data)).anyMatch(it -> it.endsWith(".segment"));
     await(group.admin().takeSnapshot(LocalPlacement.PEER, Notebook.TIMEOUT));
     assertThat(secret.filesIn(data)).anyMatch(it -> it.contains(file));

@@ -24,7 +24,7 @@ import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.group.PeerRegistry;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -195,13 +195,13 @@ class ArchiveInDirectoryTest {
 
     awaitValue(
         () -> await(Health.get(node).ready()).toString(), it -> it.contains("has no backup"));
-    var client = Node.get(node).client();
+    var client = JournalNode.get(node).client();
     var append = TestEvents.append(ID, 1, 1);
     awaitValue(
         () ->
             await(client.ask(append, Duration.ofMillis(500)).handle((_, failure) -> "" + failure)),
         it -> it.contains("has no backup") && it.contains("pekko-raft.archive.location"));
-    var own = Node.get(node).archive().orElseThrow();
+    var own = JournalNode.get(node).archive().orElseThrow();
     assertThatThrownBy(() -> await(own.orderlyStop().open(/* isForced= */ true)))
         .hasMessageContaining("belongs to another cluster");
     assertThat(archive.resolve("reopenings")).doesNotExist();
@@ -236,7 +236,7 @@ class ArchiveInDirectoryTest {
   void erasureWhileClosed() throws Exception {
     var node = systems.start("data", archiving() + ONE_GROUP);
     awaitArchived(node);
-    var own = Node.get(node).archive().orElseThrow();
+    var own = JournalNode.get(node).archive().orElseThrow();
     await(own.orderlyStop().close());
 
     assertThatThrownBy(() -> await(own.noteErasure(Optional.empty())))

@@ -18,7 +18,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
 import io.pekkoraft.internal.store.TestEvents;
@@ -284,7 +284,7 @@ class ArchiveOverNodesTest {
       s3.kill();
       awaitValue(
           () -> status(nodes.get(0)), it -> it.problem().isPresent() && it.age().toSeconds() >= 1);
-      for (var group : Node.get(nodes.get(0)).store().groups()) {
+      for (var group : JournalNode.get(nodes.get(0)).store().groups()) {
         Transfers.transferLeadership(group.admin());
       }
       s3.start();

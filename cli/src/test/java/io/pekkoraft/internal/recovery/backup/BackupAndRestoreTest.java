@@ -20,6 +20,7 @@ import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.common.util.Sha256;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.TestEvents;
@@ -225,7 +226,7 @@ class BackupAndRestoreTest {
   void otherPeers() throws Exception {
     restore(backup, shared.resolve("other"), "--replicas", 1, "--peers", "x").exits(0);
     var system = systems.start("other", SETTINGS + "pekko-raft.placement { replicas = 1 }");
-    assertThat(Node.get(system).store().groups()).hasSize(3);
+    assertThat(JournalNode.get(system).store().groups()).hasSize(3);
     var sum = RaftGroup.spawn(system, "sum", PeerId.setOf("x"), SumMachine::new);
     assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);
     await(Notebook.write(system, "Note|1", "d"));

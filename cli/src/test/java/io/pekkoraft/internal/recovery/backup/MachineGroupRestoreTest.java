@@ -23,7 +23,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -391,7 +391,7 @@ class MachineGroupRestoreTest {
   void damagedIdleGroupAtClose() throws Exception {
     damageIdleGroup("7d");
 
-    await(Node.get(kit.system()).archive().orElseThrow().orderlyStop().close());
+    await(JournalNode.get(kit.system()).archive().orElseThrow().orderlyStop().close());
 
     stop();
     assertThat(snapshotsOfIdleGroup())

@@ -22,7 +22,7 @@ import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.SystemClock;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStores;
@@ -208,7 +208,7 @@ class StandbyOverNodesTest {
       initTickets(nodes.start("n3"));
       initLocks(nodes.system("n3"));
       nodes.initAll();
-      var group = Node.get(nodes.system("n1")).store().groups().get(1);
+      var group = JournalNode.get(nodes.system("n1")).store().groups().get(1);
       awaitValue(
           () -> await(group.admin().members()).configuration().voters(),
           PeerId.setOf("s1", "s2", "s4")::equals);
@@ -299,7 +299,8 @@ class StandbyOverNodesTest {
       var tickets = start(nodes);
       assertThat(await(tickets.propose(new Tickets.Draw())).count()).isEqualTo(2);
       assertThat(await(Notebook.write(nodes.system("n1"), "Note|1", "c"))).isEqualTo("abc");
-      for (var group : List.of(tickets, Node.get(nodes.system("n1")).store().groups().get(0))) {
+      for (var group :
+          List.of(tickets, JournalNode.get(nodes.system("n1")).store().groups().get(0))) {
         awaitUntil(() -> await(group.admin().members()).configuration().voters().size() == 3);
       }
     }
@@ -342,7 +343,7 @@ class StandbyOverNodesTest {
         assertThat(anyFileHas(data, secret)).isTrue();
 
         var deletion = new EventRequest.DeleteEvents("Note|1", 1);
-        await(Node.get(former).client().ask(deletion, Notebook.TIMEOUT));
+        await(JournalNode.get(former).client().ask(deletion, Notebook.TIMEOUT));
 
         awaitUntil(() -> {
           work(node);

@@ -20,6 +20,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -173,7 +174,7 @@ class SelfHealingTest {
   private void loadAll() throws Exception {
     for (var id : acknowledged.keySet()) {
       await(
-          Node.get(nodes.get("n1"))
+          JournalNode.get(nodes.get("n1"))
               .client()
               .ask(new EventRequest.Recover(id, SnapshotCriteria.ALL), Notebook.TIMEOUT));
     }
@@ -423,7 +424,7 @@ class SelfHealingTest {
   }
 
   private boolean scrub(String node) {
-    return Node.get(nodes.get(node))
+    return JournalNode.get(nodes.get(node))
         .store()
         .scrub()
         .orElseThrow()
@@ -498,7 +499,7 @@ class SelfHealingTest {
   }
 
   private List<RaftGroup> groupsOn(String node) {
-    return Node.get(nodes.get(node)).store().groups();
+    return JournalNode.get(nodes.get(node)).store().groups();
   }
 
   private PeerId peerOf(String node) throws Exception {

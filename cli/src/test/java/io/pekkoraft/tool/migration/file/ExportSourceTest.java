@@ -14,7 +14,7 @@ import io.pekkoraft.Programs;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.internal.projection.admin.SkippedEvent;
 import io.pekkoraft.internal.projection.state.ProjectionGap;
@@ -132,7 +132,7 @@ class ExportSourceTest {
 
     <R> R ask(EventRequest<R> request) throws Exception {
       await(RaftStore.get(system).ready());
-      var client = Node.get(system).client();
+      var client = JournalNode.get(system).client();
       return await(client.ask(request, TIMEOUT));
     }
 

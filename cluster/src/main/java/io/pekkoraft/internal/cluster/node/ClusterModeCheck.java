@@ -60,7 +60,7 @@ final class ClusterModeCheck {
   private static void refuseClusterSettings(Config config) {
     var setting =
         IncludedConfigs.hasCluster(config)
-            ? Optional.of("the include " + includeOf(config))
+            ? Optional.of("the include " + IncludedConfigs.clusterInclude(config))
             : Stream.of(SEED_NODES, "pekko.cluster.downing-provider-class", ROLE)
                 .filter(key -> isSet(config, key))
                 .findFirst();
@@ -97,7 +97,7 @@ final class ClusterModeCheck {
         && !ClusterPlacement.hasSavedTable(system)) {
       throw new IllegalArgumentException(
           "The include "
-              + includeOf(config)
+              + IncludedConfigs.clusterInclude(config)
               + " makes this JVM a node of a Pekko Cluster, but the JVM has no way to find a"
               + " cluster to join. "
               + adviceForOneJvm(config)
@@ -107,14 +107,10 @@ final class ClusterModeCheck {
     }
   }
 
-  private static String includeOf(Config config) {
-    return IncludedConfigs.isWithoutJournal(config) ? "pekko-raft-cluster" : "pekko-raft";
-  }
-
   private static String adviceForOneJvm(Config config) {
     return "To run a separate event store in this JVM alone, write include"
         + " classpath(\"pekko-raft-persistence\") instead of \""
-        + includeOf(config)
+        + IncludedConfigs.clusterInclude(config)
         + "\"";
   }
 

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.node.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.StopVerdict;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.ops.status.StopRules;
 import java.util.Set;
@@ -22,14 +22,13 @@ import org.apache.pekko.http.javadsl.server.Route;
  * Combines the HTTP routes of a node: status, administration, backups, monitoring and the web
  * pages. Applications obtain these routes through {@code RaftManagement}.
  *
- * <p>The Raft groups and the event store (the replicated journal) are looked up again for each
- * request, so they may start after the HTTP server.
+ * <p>The Raft groups are looked up again for each request, so they may start after the HTTP server.
+ * The {@link NodePlugin} adds further routes.
  */
 @InternalApi
 public final class NodeRoutes extends AllDirectives {
   /**
-   * The maximum size of a request body. The route {@code /raft/archive/undelete} is exempt, and has
-   * a larger limit.
+   * The maximum size of a request body. The {@link NodePlugin#pathsWithOwnBodyLimit} are exempt.
    */
   public static final long MAX_BODY_BYTES = JsonBody.MAX_BYTES;
 
@@ -38,6 +37,8 @@ public final class NodeRoutes extends AllDirectives {
    * sense, so that the server's other routes can handle it.
    */
   private static final Set<String> ROOTS = Set.of("raft", "console", "health", "metrics");
+
+  static final String NO_EVENT_STORE = "This node runs no event store.";
 
   private final ActorSystem<?> system;
   private final ClusterMonitor monitor;
@@ -65,17 +66,14 @@ public final class NodeRoutes extends AllDirectives {
             path(PathMatchers.segment("raft").slash("may-stop"), this::mayStop),
             RaftRoutes.ofAllGroups(system),
             new BackupRoute(system).route(),
-            new ArchiveRoute(system).route(),
             pages,
             new MonitoringRoute(system).route(),
-            pathPrefixTest(PathMatchers.segment("raft").slash("export"), this::eventStore),
             pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::placement),
-            pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::eventStore),
-            pathPrefixTest(PathMatchers.segment("raft").slash("projections"), this::eventStore));
+            concat(reject(), NodePlugin.of(system).routes().toArray(Route[]::new)));
     var guard = AdminGuard.onOtherServer(system.settings().config(), readOnly);
     var guarded =
         RaftHttp.withErrorsAndBodyLimit(
-            new CrossOriginGuard().around(guard.around(routes)), MAX_BODY_BYTES);
+            system, new CrossOriginGuard().around(guard.around(routes)), MAX_BODY_BYTES);
     return extractRequest(request ->
         extractUnmatchedPath(path -> {
           if (!ROOTS.contains(path.replaceFirst("^/", "").split("/", -1)[0])) {
@@ -95,7 +93,8 @@ public final class NodeRoutes extends AllDirectives {
     record Overview(
         @JsonUnwrapped ClusterStatus status, boolean eventStore, AdminGuard.Access access) {}
     var shown = StatusRedaction.of(request).status(status);
-    return RaftJson.ok(new Overview(shown, monitor.hasEventStore(), AdminGuard.access(request)))
+    return RaftJson.ok(
+            new Overview(shown, monitor.eventGroupCount() > 0, AdminGuard.access(request)))
         .addHeader(RawHeader.create("Cache-Control", "no-store"));
   }
 
@@ -124,30 +123,8 @@ public final class NodeRoutes extends AllDirectives {
   }
 
   private Route placement() {
-    return monitor.placedGroups().isEmpty() ? noEventStore() : new PlacementRoute(system).route();
-  }
-
-  private Route noEventStore() {
-    var text =
-        IncludedConfigs.isWithoutJournal(system.settings().config())
-            ? IncludedConfigs.NO_JOURNAL
-            : "This node runs no event store.";
-    return complete(HttpProblem.of(StatusCodes.NOT_FOUND, text).response());
-  }
-
-  /**
-   * Returns the routes that use the event store, or a route that responds with status 404 if this
-   * node runs no event store. The check must come first, because creating the routes would start
-   * the event store in an application that does not use it.
-   */
-  private Route eventStore() {
-    if (!monitor.hasEventStore()) {
-      return noEventStore();
-    }
-    return concat(
-        new ExportRoute(system).route(),
-        new EntitiesRoute(system).route(),
-        new RepairRoute(system).route(),
-        new ProjectionsRoute(system).route());
+    return monitor.placedGroups().isEmpty()
+        ? complete(HttpProblem.of(StatusCodes.NOT_FOUND, NO_EVENT_STORE).response())
+        : new PlacementRoute(system).route();
   }
 }

@@ -1,17 +1,14 @@
 package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.internal.cluster.placement.FormatUpgrade;
-import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
-import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.node.StoreMaintenance;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.ReplicasRequest;
-import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -25,9 +22,9 @@ import org.apache.pekko.http.javadsl.server.Route;
 /**
  * The HTTP routes that show and control the placement, which is the assignment of the replicas of
  * Raft groups to cluster nodes. Most routes delegate to {@link PlacementAdmin}. The routes for
- * upgrades and for erasing deleted data from disk are also here. A format version is a single
- * number that covers all formats in which the library stores and sends data. To finalize an upgrade
- * is to activate the newer format version, after which the upgrade cannot be rolled back.
+ * upgrades are also here. A format version is a single number that covers all formats in which the
+ * library stores and sends data. To finalize an upgrade is to activate the newer format version,
+ * after which the upgrade cannot be rolled back.
  *
  * <p>All paths are under {@code /raft/placement}. In the tables below, a path is followed by its
  * JSON body, if there is one, and a question mark denotes an optional field. The following routes
@@ -55,13 +52,6 @@ import org.apache.pekko.http.javadsl.server.Route;
  *                           the group is deleted even if a running node uses it
  *   GET  /upgrade           returns the format versions of the cluster and its nodes
  *   POST /finalize          finalizes an upgrade, and returns the format versions
- *   POST /erase             {"id": UUID, "entity"?, "namespace"?, "force"?} makes all nodes remove
- *                           deleted data from their files, and returns their progress. The
- *                           fields are described in {@link ErasureRequest}
- *   POST /erasure           {"id": UUID} returns the progress of an earlier /erase request
- *   POST /release-outvoted  {"node": NAME} allows a node to delete the old files of replicas whose
- *                           data differed from the majority. The node keeps these files in case
- *                           the majority was wrong
  * </pre>
  */
 final class PlacementRoute extends AdminDirectives {
@@ -88,9 +78,6 @@ final class PlacementRoute extends AdminDirectives {
                 action(
                     "recovery-plan", PlanRequest.class, body -> admin().planRecovery(body.lost())),
                 action("delete-group", ClusterApi.DeleteGroupRequest.class, this::deleteGroup),
-                action("erase", ErasureRequest.class, body -> maintenance().erasure().begin(body)),
-                action("release-outvoted", NodeRequest.class, this::releaseOutvoted),
-                path("erasure", () -> adminRead(run(ErasureRequest.class, this::erasureProgress))),
                 path("upgrade", () -> get(run(() -> upgrade().status()))),
                 path("finalize", () -> adminPost(run(() -> upgrade().finalizeUpgrade()))),
                 change("pause", PlacementAdmin::pause),
@@ -105,32 +92,15 @@ final class PlacementRoute extends AdminDirectives {
     return Node.get(system);
   }
 
-  private StoreMaintenance maintenance() {
-    if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
-      throw new ProblemException(StatusCodes.CONFLICT, IncludedConfigs.NO_JOURNAL);
-    }
-    return node().maintenance();
-  }
-
   private CompletionStage<Done> recover(RecoverRequest request) {
     return admin()
         .planRecovery(request.lost())
-        .thenCompose(this::requireRestartedNodes)
+        .thenCompose(NodePlugin.of(system)::checkRecovery)
         .thenCompose(_ -> admin().recover(request.lost(), request.plan()));
-  }
-
-  private CompletionStage<?> requireRestartedNodes(RecoveryPlan plan) {
-    return plan.eventGroups().isEmpty()
-        ? CompletableFuture.completedStage(plan)
-        : node().store().recoveryGuard().check(plan);
   }
 
   private FormatUpgrade upgrade() {
     return node().placement().upgrade();
-  }
-
-  private CompletionStage<?> releaseOutvoted(NodeRequest request) {
-    return maintenance().outvotedFiles().release(request.node());
   }
 
   private CompletionStage<?> deleteGroup(ClusterApi.DeleteGroupRequest request) {
@@ -139,10 +109,6 @@ final class PlacementRoute extends AdminDirectives {
         .machines()
         .delete(request.group(), request.inUse())
         .thenApply(hasExisted -> new ClusterApi.GroupDeleted(request.group(), hasExisted));
-  }
-
-  private CompletionStage<?> erasureProgress(ErasureRequest request) {
-    return maintenance().erasure().progress(request);
   }
 
   private CompletionStage<?> statusAfter(CompletionStage<Done> change) {
@@ -177,7 +143,7 @@ final class PlacementRoute extends AdminDirectives {
    * IllegalStateException} to status 503. The mapping applies whether the operation throws the
    * exception or returns a failed stage.
    */
-  private static CompletionStage<?> withProblems(Supplier<CompletionStage<?>> action) {
+  static CompletionStage<?> withProblems(Supplier<CompletionStage<?>> action) {
     var result = CompletableFuture.completedStage(null).thenCompose(now -> action.get());
     var refused =
         failingWith(HttpProblem.UNPROCESSABLE_CONTENT, IllegalArgumentException.class, result);

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.node.http;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.ProblemDetails;
 import java.util.TreeSet;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
@@ -84,9 +85,7 @@ final class ProblemHandler extends AllDirectives {
               return complete(notAllowed(String.join(", ", allowed)).response());
             })
         .handleNotFound(
-            complete(
-                HttpProblem.of(StatusCodes.NOT_FOUND, "There is no resource at this path.")
-                    .response()))
+            complete(HttpProblem.of(StatusCodes.NOT_FOUND, ProblemDetails.NO_RESOURCE).response()))
         .build()
         .withFallback(RejectionHandler.defaultHandler())
         .mapRejectionResponse(ProblemHandler::asProblem);

@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.transport.tls.TlsSettings;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.Locale;
@@ -105,7 +106,7 @@ public final class RaftHttp {
    * @param host the name or address on which the server listens
    * @param port the port on which the server listens, or 0 for any free port
    * @param maxBodyBytes the maximum size of a request body in bytes. A larger body is rejected with
-   *     status 413. The route {@code /raft/archive/undelete} has its own limit
+   *     status 413. The {@link NodePlugin#pathsWithOwnBodyLimit} are exempt
    * @return the binding of the main server. The stage fails if either server cannot listen on its
    *     port, and the root cause of the failure gives the reason. For the probes port, the cause is
    *     a {@link ProbesBindException}
@@ -128,7 +129,8 @@ public final class RaftHttp {
                 serverWithoutTls.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
             .orElse(serverWithoutTls);
     var mainBinding =
-        server.bind(withErrorsAndBodyLimit(access.checkHost(host, guardedRoutes), maxBodyBytes));
+        server.bind(
+            withErrorsAndBodyLimit(system, access.checkHost(host, guardedRoutes), maxBodyBytes));
     if (access.token().isPresent() && !access.hasConfiguredToken()) {
       mainBinding =
           mainBinding.thenApplyAsync(
@@ -156,7 +158,7 @@ public final class RaftHttp {
   private static CompletionStage<ServerBinding> bindProbes(
       ActorSystem<?> system, String host, int port, Route monitoring) {
     return server(system, host, port)
-        .bind(withErrorsAndBodyLimit(monitoring, 0))
+        .bind(withErrorsAndBodyLimit(system, monitoring, 0))
         .thenApply(probes -> probes.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, system))
         .exceptionallyCompose(failure ->
             CompletableFuture.failedStage(
@@ -185,9 +187,10 @@ public final class RaftHttp {
         : settings;
   }
 
-  static Route withErrorsAndBodyLimit(Route route, long maxBodyBytes) {
+  static Route withErrorsAndBodyLimit(ActorSystem<?> system, Route route, long maxBodyBytes) {
     var bodyLimit = new RequestBodyLimit(maxBodyBytes, BODY_TIMEOUT);
-    return new ProblemHandler().around(bodyLimit.aroundExcept(ArchiveRoute.UNDELETE_PATH, route));
+    var exempt = NodePlugin.of(system).pathsWithOwnBodyLimit();
+    return new ProblemHandler().around(bodyLimit.aroundExcept(exempt, route));
   }
 
   /**

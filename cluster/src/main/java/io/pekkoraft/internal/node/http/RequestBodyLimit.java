@@ -2,6 +2,7 @@ package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -47,11 +48,11 @@ final class RequestBodyLimit extends AllDirectives {
 
   /**
    * Wraps a route like {@link #around}, but does not read or limit the bodies of requests for
-   * {@code path}. The route for that path must apply its own limit.
+   * {@code paths}. The routes for these paths must apply their own limits.
    */
-  Route aroundExcept(String path, Route inner) {
+  Route aroundExcept(Set<String> paths, Route inner) {
     var limited = around(inner);
-    return extractUnmatchedPath(requested -> requested.equals(path) ? inner : limited);
+    return extractUnmatchedPath(requested -> paths.contains(requested) ? inner : limited);
   }
 
   Route around(Route inner) {

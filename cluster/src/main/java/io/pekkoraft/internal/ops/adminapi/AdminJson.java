@@ -1,8 +1,17 @@
 package io.pekkoraft.internal.ops.adminapi;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.pekkoraft.admin.Problem;
@@ -10,10 +19,8 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.core.common.values.RecordJson;
-import io.pekkoraft.internal.ops.repair.CleanupScope;
-import io.pekkoraft.internal.ops.repair.RepairOption;
-import io.pekkoraft.internal.ops.repair.RepairReport;
-import io.pekkoraft.internal.projection.admin.SkippedEvent;
+import io.pekkoraft.internal.core.common.values.WrittenAsWord;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
@@ -22,9 +29,9 @@ import java.util.stream.Stream;
 
 /**
  * Converts the records of the admin HTTP interface to and from JSON. In addition to the rules of
- * {@link RecordJson}, it writes the constants of the enums that {@code Words} lists as lowercase
- * words such as {@code under-replicated}, and adds derived values such as {@code summary} to the
- * JSON of a {@link ClusterStatus}.
+ * {@link RecordJson}, it writes the constants of the enums that {@code Words} lists, or that are
+ * {@link WrittenAsWord}, as lowercase words such as {@code under-replicated}, and adds derived
+ * values such as {@code summary} to the JSON of a {@link ClusterStatus}.
  */
 public final class AdminJson {
   private static final ObjectMapper MAPPER = builder().build();
@@ -102,7 +109,7 @@ public final class AdminJson {
   /**
    * Returns the name of an enum constant as a lowercase word, such as {@code under-replicated} for
    * {@code UNDER_REPLICATED}. The command-line tool prints this form in its tables. The JSON uses
-   * it for the enums that {@code Words} lists.
+   * it for the enums that {@code Words} lists, and for those that are {@link WrittenAsWord}.
    */
   public static String word(Enum<?> state) {
     return RecordJson.word(state);
@@ -116,13 +123,45 @@ public final class AdminJson {
       RecordJson.addScalar(this, Problem.Kind.class, String.class, AdminJson::word, Words::kindOf);
       addWords(PlacementStatus.State.class);
       addWords(NodeInfo.Membership.class);
-      addWords(ErasureApi.State.class);
       addWords(ProjectionStatus.State.class);
       addWords(ProjectionStatus.Gap.class);
-      addWords(SkippedEvent.Reason.class);
-      addWords(CleanupScope.Data.class);
-      addWords(RepairOption.class);
-      addWords(RepairReport.Status.class);
+      addSerializer(
+          WrittenAsWord.class,
+          new JsonSerializer<WrittenAsWord>() {
+            @Override
+            public void serialize(WrittenAsWord value, JsonGenerator out, SerializerProvider unused)
+                throws IOException {
+              out.writeString(word((Enum<?>) value));
+            }
+          });
+    }
+
+    @Override
+    public void setupModule(SetupContext context) {
+      super.setupModule(context);
+      context.addDeserializers(
+          new Deserializers.Base() {
+            @Override
+            public JsonDeserializer<?> findEnumDeserializer(
+                Class<?> type, DeserializationConfig config, BeanDescription description) {
+              return WrittenAsWord.class.isAssignableFrom(type) ? readerOf(type) : null;
+            }
+          });
+    }
+
+    private static JsonDeserializer<?> readerOf(Class<?> type) {
+      return new JsonDeserializer<Object>() {
+        @Override
+        @SuppressWarnings({"unchecked", "rawtypes"}) // Jackson passes only enum types.
+        public Object deserialize(JsonParser in, DeserializationContext context)
+            throws IOException {
+          return constantOf((Class) type, context.readValue(in, String.class));
+        }
+      };
+    }
+
+    private static <E extends Enum<E>> E constantOf(Class<E> type, String word) {
+      return Enum.valueOf(type, word.toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 
     /**
@@ -138,11 +177,7 @@ public final class AdminJson {
 
     private <E extends Enum<E>> void addWords(Class<E> type) {
       RecordJson.addScalar(
-          this,
-          type,
-          String.class,
-          AdminJson::word,
-          word -> Enum.valueOf(type, word.toUpperCase(Locale.ROOT).replace('-', '_')));
+          this, type, String.class, AdminJson::word, word -> constantOf(type, word));
     }
   }
 }

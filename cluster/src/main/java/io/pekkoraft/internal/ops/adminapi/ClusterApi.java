@@ -45,5 +45,8 @@ public interface ClusterApi {
   record StopVerdict(String node, boolean mayStop, Optional<String> reason) {}
 
   /** The body of an error response, in the Problem Details format of RFC 9457. */
-  record ProblemDetails(Optional<String> type, Optional<String> title, int status, String detail) {}
+  record ProblemDetails(Optional<String> type, Optional<String> title, int status, String detail) {
+    /** The detail of the response to a path that no route serves. */
+    public static final String NO_RESOURCE = "There is no resource at this path.";
+  }
 }

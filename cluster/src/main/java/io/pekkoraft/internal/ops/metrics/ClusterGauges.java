@@ -3,30 +3,25 @@ package io.pekkoraft.internal.ops.metrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.admin.ProjectionStatus;
-import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.GroupState;
-import io.pekkoraft.internal.ops.erasure.NodeErasure;
 import io.pekkoraft.internal.ops.metrics.PolledGauges.Row;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
 
 /**
- * The gauges for the {@link ClusterStatus} as this node sees it, and for projections, the skew of
- * this node's clock, the downing of cluster nodes and the erasure of deleted data from disk. {@link
- * MetricsCollector} polls these values and passes them to the update methods. The number of time
- * series does not depend on the number of Raft groups or nodes.
+ * The gauges for the {@link ClusterStatus} as this node sees it, and for the skew of this node's
+ * clock and the downing of cluster nodes. {@link MetricsCollector} polls these values and passes
+ * them to the update methods. The number of time series does not depend on the number of Raft
+ * groups or nodes.
  */
 final class ClusterGauges {
   private static final String ANY_QUERY = "(any)";
@@ -75,69 +70,9 @@ final class ClusterGauges {
     set(RaftMeter.DATA_RETAINED, disk.map(ClusterStatus.Disk::retainedBytes));
   }
 
-  void update(List<ProjectionStatus> projections) {
-    var states = new ArrayList<Row>();
-    for (var projection : projections) {
-      for (var state : ProjectionStatus.State.values()) {
-        var tags = Tags.of("projection", projection.name(), "state", AdminJson.word(state));
-        states.add(new Row(tags, projection.state() == state ? 1 : 0));
-      }
-    }
-    gauges.set(RaftMeter.PROJECTION_STATE, states);
-    setEach(
-        RaftMeter.PROJECTION_LAG,
-        projections,
-        it -> lagSeconds(it.instances().stream().map(Instance::lagMillis).toList()));
-    setEach(
-        RaftMeter.PROJECTION_FAILURES,
-        projections,
-        it -> it.instances().stream().mapToInt(Instance::failuresInARow).sum());
-    setEach(RaftMeter.PROJECTION_SKIPPED, projections, ProjectionStatus::skipped);
-    setEach(
-        RaftMeter.PROJECTION_MISSED_EVENTS,
-        projections,
-        it ->
-            switch (it.gap()) {
-              case MISSED -> 1.0;
-              case UNKNOWN -> Double.NaN;
-              case NONE, ACCEPTED -> 0.0;
-            });
-    setEach(
-        RaftMeter.PROJECTION_HELD_EVENTS,
-        projections,
-        it -> it.heldBack().map(ProjectionStatus.HeldBack::events).orElse(0L));
-    var views = projections.stream().filter(it -> it.view().isPresent()).toList();
-    setEach(RaftMeter.VIEW_ROWS, views, it -> it.view().get().rows());
-    setEach(RaftMeter.VIEW_SIZE, views, it -> it.view().get().bytes());
-  }
-
-  /**
-   * Returns the highest known lag among the instances of a projection, in seconds. The result is 0
-   * only if there are instances and all of them are known to have caught up. If that is uncertain
-   * and no instance is known to lag, the result is NaN.
-   */
-  static double lagSeconds(List<Optional<Long>> millis) {
-    long highest = millis.stream().flatMap(Optional::stream).max(Long::compare).orElse(0L);
-    var isKnown = !millis.isEmpty() && millis.stream().allMatch(Optional::isPresent);
-    return highest > 0 || isKnown ? highest / 1e3 : Double.NaN;
-  }
-
-  private void setEach(
-      RaftMeter meter, List<ProjectionStatus> all, Function<ProjectionStatus, Number> value) {
-    gauges.set(
-        meter,
-        all.stream()
-            .map(it -> new Row(Tags.of("projection", it.name()), value.apply(it)))
-            .toList());
-  }
-
   void updateClock(Optional<ClockStatus> clock) {
     set(RaftMeter.CLOCK_SKEW, clock.map(it -> it.skewMillis() / 1e3));
     set(RaftMeter.CLOCK_UNCERTAIN, clock.map(it -> it.isTrusted() ? 0 : 1));
-  }
-
-  void update(NodeErasure erasure) {
-    gauges.set(RaftMeter.ERASURE_OVERDUE, erasure.overdue().toMillis() / 1e3);
   }
 
   void update(DowningExtension downing) {

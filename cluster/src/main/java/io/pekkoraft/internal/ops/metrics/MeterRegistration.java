@@ -18,11 +18,13 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.transport.NodeCounters;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
-import io.pekkoraft.internal.store.scrub.ScrubStatus;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -55,12 +57,7 @@ final class MeterRegistration implements Extension {
    */
   private final Map<String, DoubleSupplier> droppedCounts;
 
-  /**
-   * The functions that supply the counters of the scrub (the background check for corrupt data).
-   * This field keeps them from being garbage-collected, because a registry has only weak references
-   * to them.
-   */
-  private final Map<RaftMeter, DoubleSupplier> scrubCounts;
+  private final List<Supplier<CompletionStage<Runnable>>> pluginPolls;
 
   private MeterRegistration(ActorSystem<?> system) {
     var settings = MetricsSettings.of(system.settings().config());
@@ -84,19 +81,7 @@ final class MeterRegistration implements Extension {
             "failed", droppedCount(system, NodeCounters::failed));
     droppedCounts.forEach((reason, count) ->
         RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
-    var scrub = ScrubStatus.get(system);
-    scrubCounts =
-        Map.of(
-            RaftMeter.SCRUB_SIZE,
-            scrub::bytes,
-            RaftMeter.SCRUB_PASSES,
-            scrub::passes,
-            RaftMeter.SCRUB_FINDINGS,
-            scrub::findings);
-    scrubCounts.forEach((meter, count) -> meter.functionCounter(registry, Tags.empty(), count));
-    RaftMeter.SCRUB_UNREPAIRED.gauge(
-        registry, () -> scrub.damage().size() + scrub.disputed().size());
-    RaftMeter.SCRUB_OUTVOTED.gauge(registry, () -> scrub.outvoted().size());
+    pluginPolls = NodePlugin.of(system).registerMeters(registry);
     var memory = MemoryBudget.get(system);
     RaftMeter.MEMORY.gauge(registry, memory::used);
     RaftMeter.MEMORY_MAX.gauge(registry, memory::max);
@@ -143,6 +128,10 @@ final class MeterRegistration implements Extension {
 
   MeterRegistry registry() {
     return registry;
+  }
+
+  List<Supplier<CompletionStage<Runnable>>> pluginPolls() {
+    return pluginPolls;
   }
 
   /**

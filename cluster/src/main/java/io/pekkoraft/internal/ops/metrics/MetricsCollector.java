@@ -10,15 +10,12 @@ import io.pekkoraft.admin.RaftEvent.SnapshotTaken;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.cluster.downing.DowningExtension;
-import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.PeerRegistry;
-import io.pekkoraft.internal.ops.erasure.NodeErasure;
 import io.pekkoraft.internal.ops.metrics.PolledGauges.Row;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
-import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -42,7 +39,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * An actor that keeps some of the node's metrics up to date. It subscribes to the {@link
  * RaftEvent}s of the Raft peers on this node to count their warnings, snapshots and leader changes.
- * It also periodically polls the status of those peers, the cluster, the projections and the TLS
+ * It also periodically polls the status of those peers, the cluster, the node's plug-in and the TLS
  * certificates, and updates gauges with the results.
  */
 final class MetricsCollector {
@@ -102,7 +99,7 @@ final class MetricsCollector {
                 RaftEvent.class, context.messageAdapter(RaftEvent.class, EventPublished::new)));
     context.getSelf().tell(new Poll(this::pollPeers));
     context.getSelf().tell(new Poll(this::pollCluster));
-    context.getSelf().tell(new Poll(this::pollProjections));
+    meterRegistration.pluginPolls().forEach(poll -> context.getSelf().tell(new Poll(poll)));
     context.getSelf().tell(new Poll(this::pollExpiry));
     return Behaviors.receive(Message.class)
         .onMessage(EventPublished.class, eventPublished -> count(eventPublished.event()))
@@ -160,7 +157,6 @@ final class MetricsCollector {
         () -> {
           peerGauges.update(peers);
           clusterGauges.update(DowningExtension.get(system));
-          clusterGauges.update(NodeErasure.get(system));
           gauges.set(RaftMeter.LEADER_CHANGES_MAX, leaderChanges.max(System.nanoTime()));
         });
   }
@@ -177,15 +173,6 @@ final class MetricsCollector {
               clusterGauges.update(status);
               clusterGauges.updateClock(monitor.clock());
             });
-  }
-
-  private CompletionStage<Runnable> pollProjections() {
-    var monitor =
-        Optional.of(system)
-            .filter(PeerRegistry::isUsed)
-            .flatMap(it -> ClusterMonitor.get(it).projections());
-    return CompletionStages.mapIfPresent(monitor, ProjectionMonitor::overview)
-        .thenApply(all -> () -> all.ifPresent(it -> clusterGauges.update(it.projections())));
   }
 
   private CompletionStage<Runnable> pollExpiry() {

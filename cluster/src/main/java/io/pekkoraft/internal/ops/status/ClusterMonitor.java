@@ -1,16 +1,13 @@
 package io.pekkoraft.internal.ops.status;
 
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.cluster.placement.MachineGroups;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.util.CachedRequest;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
-import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.EntityTraffic;
@@ -19,8 +16,7 @@ import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
-import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
-import io.pekkoraft.internal.store.scrub.ScrubStatus;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -47,6 +43,7 @@ public final class ClusterMonitor implements Extension {
   private static final Duration MAX_DISK_AGE = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
+  private final NodePlugin plugin;
   private final CachedRequest<ClusterStatus> status;
   private final CachedRequest<Optional<Disk>> disk;
   private final TrafficWindow traffic = new TrafficWindow();
@@ -62,8 +59,7 @@ public final class ClusterMonitor implements Extension {
    * @param roster supplies the known nodes, by name
    * @param placement supplies the status of the assignment. The result is empty if this node is not
    *     part of a cluster, or does not know the assignment yet
-   * @param store empty in a cluster that does not run the event store (this library's storage for
-   *     Pekko Persistence)
+   * @param eventGroups the number of event groups, which may be 0
    */
   @InternalApi
   public record Placed(
@@ -71,28 +67,22 @@ public final class ClusterMonitor implements Extension {
       Supplier<Map<String, NodeRoster.Entry>> roster,
       MachineGroups machines,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
-      Optional<Store> store) {}
-
-  /** The sources of the status information that exists only if the cluster runs the event store. */
-  @InternalApi
-  public record Store(
-      GroupLayout layout,
-      ProjectionMonitor projections,
-      Supplier<Optional<ArchiveStatus>> archive,
-      Supplier<List<String>> viewsBlockingErasure) {}
+      int eventGroups) {}
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;
+    this.plugin = NodePlugin.of(system);
     this.status =
         new CachedRequest<>(
-            SystemClock.of(system), MAX_STATUS_AGE, () -> collect(projectionProblems()));
+            SystemClock.of(system), MAX_STATUS_AGE, () -> collect(plugin.problems()));
     this.disk =
         new CachedRequest<>(
             SystemClock.of(system),
             MAX_DISK_AGE,
             () ->
                 CompletableFuture.supplyAsync(
-                    () -> DiskUsage.of(system), RaftDispatchers.blocking(system)));
+                    () -> DiskUsage.of(system).map(plugin::disk),
+                    RaftDispatchers.blocking(system)));
     sampleTraffic();
     system
         .scheduler()
@@ -140,18 +130,13 @@ public final class ClusterMonitor implements Extension {
 
   private PlacedGroups placedNow() {
     return new PlacedGroups(
-        placed.map(it -> it.store().map(store -> store.layout().count()).orElse(0)),
+        placed.map(Placed::eventGroups),
         placed.map(it -> it.machines().states()).orElse(Collections.emptySortedMap()));
   }
 
-  /** Returns the monitor for projections, or empty if this node does not run the event store. */
-  public Optional<ProjectionMonitor> projections() {
-    return placed.flatMap(Placed::store).map(Store::projections);
-  }
-
-  /** Returns true if the event store has started on this node. */
-  public boolean hasEventStore() {
-    return placed.flatMap(Placed::store).isPresent();
+  /** Returns the number of event groups, or 0 until the node has started. */
+  public int eventGroupCount() {
+    return placed.map(Placed::eventGroups).orElse(0);
   }
 
   /**
@@ -172,24 +157,18 @@ public final class ClusterMonitor implements Extension {
 
   /**
    * Like {@link #status}, but queries the peers again instead of returning a cached status. The
-   * result is used to decide whether a node may be stopped. That decision does not depend on
-   * projections, so their problems are omitted.
+   * result is used to decide whether a node may be stopped. That decision does not depend on the
+   * {@linkplain NodePlugin#problems plug-in's problems}, so they are omitted.
    */
   public CompletionStage<ClusterStatus> freshStatus() {
     return collect(CompletableFuture.completedStage(List.of()));
   }
 
-  private CompletionStage<List<Problem>> projectionProblems() {
-    return projections()
-        .map(ProjectionMonitor::problems)
-        .orElse(CompletableFuture.completedStage(List.of()));
-  }
-
-  private CompletionStage<ClusterStatus> collect(CompletionStage<List<Problem>> ofProjections) {
+  private CompletionStage<ClusterStatus> collect(CompletionStage<List<Problem>> ofPlugin) {
     serveOtherNodes();
     var groups = placedNow();
     return new StatusCollector(system, placed, groups, this::usage)
-        .collect(groupNames(groups), ofProjections);
+        .collect(groupNames(groups), ofPlugin);
   }
 
   /**
@@ -210,37 +189,21 @@ public final class ClusterMonitor implements Extension {
         traffic.recent(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
     var gate = PeerRegistry.get(system).gate();
-    if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
-      return disk.get()
-          .thenApply(own ->
-              new NodeUsage(
-                  own,
-                  recent,
-                  List.of(),
-                  isOpen,
-                  clock(),
-                  List.of(),
-                  Optional.empty(),
-                  gate.refusal(),
-                  Optional.empty(),
-                  List.of()));
-    }
     return disk.get()
-        .thenApply(own ->
-            new NodeUsage(
-                own,
-                recent,
-                QueryUsage.of(system),
-                isOpen,
-                clock(),
-                ScrubStatus.get(system).disputed(),
-                ScrubStatus.get(system).late(),
-                gate.refusal(),
-                Optional.of(SharedSettings.of(system.settings().config())),
-                placed
-                    .flatMap(Placed::store)
-                    .map(it -> it.viewsBlockingErasure().get())
-                    .orElse(List.of())));
+        .thenApply(own -> {
+          var added = plugin.usage();
+          return new NodeUsage(
+              own,
+              recent,
+              added.queries(),
+              isOpen,
+              clock(),
+              added.disputedGroups(),
+              added.lateScrub(),
+              gate.refusal(),
+              Optional.of(SharedSettings.of(system.settings().config())),
+              added.viewsBlockingErasure());
+        });
   }
 
   private void sampleTraffic() {

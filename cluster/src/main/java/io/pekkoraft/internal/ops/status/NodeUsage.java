@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.Nulls;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
+import io.pekkoraft.internal.ops.plugin.PluginUsage;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,13 +25,13 @@ import java.util.Optional;
  *     long, or are expected to take too long
  * @param whyClosed the reason why the node is closed for writes (for example so that a standby copy
  *     of the cluster can take over), or empty if it is open
- * @param settings empty without the journal, and on a node with version 0.4.0
+ * @param settings empty on a node with version 0.4.0
  * @param viewsBlockingErasure the views for whose repair a requested erasure waits on this node
  */
 record NodeUsage(
     Optional<Disk> disk,
     TrafficWindow.Recent traffic,
-    List<QueryUsage> queries,
+    List<PluginUsage.Query> queries,
     boolean openToAnyone,
     Optional<ClockStatus> clock,
     List<String> disputedGroups,

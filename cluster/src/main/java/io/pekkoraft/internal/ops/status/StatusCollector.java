@@ -23,6 +23,7 @@ import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Group;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Node;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Replica;
 import io.pekkoraft.internal.ops.adminapi.ReaderLag;
+import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor.Placed;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import java.time.Duration;
@@ -108,10 +109,10 @@ final class StatusCollector {
    * collector.
    *
    * @param groups the names of the groups to query
-   * @param ofProjections the problems of projections, which are added to the status
+   * @param ofPlugin the problems of the {@link NodePlugin}, which are added to the status
    */
   CompletionStage<ClusterStatus> collect(
-      List<String> groups, CompletionStage<List<Problem>> ofProjections) {
+      List<String> groups, CompletionStage<List<Problem>> ofPlugin) {
     groups.forEach(this::askPeers);
     askNodes();
     var placement =
@@ -127,7 +128,7 @@ final class StatusCollector {
     return CompletableFuture.allOf(
             asked.stream().map(Asked::answers).toArray(CompletableFuture<?>[]::new))
         .thenCompose(done -> usagesKnown)
-        .thenCompose(done -> ofProjections)
+        .thenCompose(done -> ofPlugin)
         .thenCombineAsync(
             placement,
             (failing, known) -> combine(known, failing),
@@ -175,7 +176,7 @@ final class StatusCollector {
     return node.equals(self) || transport.orElseThrow().uidOf(node).isPresent();
   }
 
-  private ClusterStatus combine(Optional<PlacementStatus> placement, List<Problem> ofProjections) {
+  private ClusterStatus combine(Optional<PlacementStatus> placement, List<Problem> ofPlugin) {
     var dataDirs = new HashMap<String, DataDir>();
     placement.ifPresent(
         known -> known.dataDirs().forEach(dataDir -> dataDirs.put(dataDir.peer(), dataDir)));
@@ -204,7 +205,7 @@ final class StatusCollector {
             .map(it -> node(it.getKey(), it.getValue(), groups, moves))
             .toList();
     var ownName = names.getOrDefault(self, configuredName());
-    var archive = placed.flatMap(Placed::store).flatMap(it -> it.archive().get());
+    var archive = NodePlugin.of(system).archive();
     var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
     var disputed = usages.values().stream().flatMap(it -> it.disputedGroups().stream()).toList();
     var differing = groups.stream().filter(group -> disputed.contains(group.name())).toList();
@@ -212,7 +213,7 @@ final class StatusCollector {
         new ArrayList<>(ClusterDiagnosis.of(nodes, groups, differing, ofPeers, hasJustStarted));
     placed.ifPresent(it -> problems.addAll(it.machines().problems()));
     warnings(ownName).forEach(problems::add);
-    problems.addAll(ofProjections);
+    problems.addAll(ofPlugin);
     archive.stream().flatMap(ClusterDiagnosis::ofArchive).forEach(problems::add);
     return new ClusterStatus(
         ClusterClock.get(system).read().instant(),

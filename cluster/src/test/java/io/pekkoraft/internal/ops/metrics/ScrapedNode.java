@@ -110,7 +110,7 @@ public final class ScrapedNode implements AutoCloseable {
             Optional.empty(),
             ProjectionStatus.Gap.NONE,
             Optional.empty());
-    new ClusterGauges(MeterRegistration.get(kit.system()).registry()).update(List.of(carts));
+    new ProjectionGauges(MeterRegistration.get(kit.system()).registry()).update(List.of(carts));
     for (var peer : group.admin().peers()) {
       await(group.admin().takeSnapshot(peer, Duration.ofSeconds(10)));
     }

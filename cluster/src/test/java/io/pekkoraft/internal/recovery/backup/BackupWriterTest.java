@@ -7,6 +7,7 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
@@ -126,8 +127,7 @@ class BackupWriterTest {
   void lastBackup() {
     var known = new BackupNode.Known(Optional.of(write(stream(20))));
 
-    assertThat(RaftCbor.read(Bytes.wrap(RaftCbor.write(known)), BackupNode.Known.class))
-        .isEqualTo(known);
+    assertThat(TypedService.decode(RaftCbor.write(known), BackupNode.Known.class)).isEqualTo(known);
   }
 
   private static byte[] concat(byte[]... parts) {

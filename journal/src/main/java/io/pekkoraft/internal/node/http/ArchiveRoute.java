@@ -4,7 +4,7 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Closing;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.OpenRequest;
@@ -111,8 +111,8 @@ final class ArchiveRoute extends AdminDirectives {
   }
 
   private ArchiveNode archive() {
-    return Node.find(system)
-        .flatMap(Node::archive)
+    return JournalNode.find(system)
+        .flatMap(JournalNode::archive)
         .orElseThrow(() ->
             new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff(system).getMessage()));
   }
@@ -144,7 +144,7 @@ final class ArchiveRoute extends AdminDirectives {
         "Change of {}: undelete the entity{}.",
         PrintableText.line(undeletion.content().persistenceId()),
         undeletion.force() ? ", with force" : "");
-    return withConflicts(undeletion.apply(Node.get(system).client()));
+    return withConflicts(undeletion.apply(JournalNode.get(system).client()));
   }
 
   private static <T> CompletionStage<T> withConflicts(CompletionStage<T> result) {

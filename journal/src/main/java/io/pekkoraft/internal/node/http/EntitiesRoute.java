@@ -4,7 +4,7 @@ import static io.pekkoraft.internal.ops.adminapi.EntityApi.PAGE_SIZE;
 
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.node.operator.EventFilter;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.FindRequest;
@@ -79,7 +79,7 @@ final class EntitiesRoute extends AdminDirectives {
   private CompletionStage<IdsPage> list(IdsRequest request) {
     var listing =
         IdListing.of(
-            Node.get(system).client(),
+            JournalNode.get(system).client(),
             system.settings().config().getDuration("pekko-raft.client.timeout"),
             namespaceOf(request.namespace()),
             request.prefix().orElse(""),

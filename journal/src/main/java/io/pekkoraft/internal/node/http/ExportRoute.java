@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.node.http;
 
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.export.ExportOffset;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -47,6 +47,6 @@ final class ExportRoute extends AdminDirectives {
     return failingWith(
         StatusCodes.CONFLICT,
         SequenceConflict.class,
-        ExportOffset.find(Node.get(system).client(), request));
+        ExportOffset.find(JournalNode.get(system).client(), request));
   }
 }

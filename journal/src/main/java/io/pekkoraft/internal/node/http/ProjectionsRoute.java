@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.node.http;
 
-import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.Changed;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.NoFields;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.PauseRequest;
@@ -87,8 +86,8 @@ final class ProjectionsRoute extends AdminDirectives {
 
   ProjectionsRoute(ActorSystem<?> system) {
     this.admin = RaftStore.get(system).projections();
-    this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
-    this.reader = new ProjectionReader(system, Node.get(system).client(), monitor);
+    this.monitor = JournalNode.get(system).maintenance().projections();
+    this.reader = new ProjectionReader(system, JournalNode.get(system).client(), monitor);
   }
 
   Route route() {

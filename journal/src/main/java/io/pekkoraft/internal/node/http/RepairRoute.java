@@ -3,7 +3,7 @@ package io.pekkoraft.internal.node.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.CleanupRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.PreviewRequest;
@@ -88,7 +88,7 @@ final class RepairRoute extends AdminDirectives {
         system,
         cleanup,
         changesIn(namespace),
-        Node.get(system).store().removalGuard()::requireUnused);
+        JournalNode.get(system).store().removalGuard()::requireUnused);
   }
 
   private RepairReport replace(ReplaceRequest request, boolean isPreview) {
@@ -113,6 +113,6 @@ final class RepairRoute extends AdminDirectives {
   private EntityChanges changesIn(Optional<String> namespace) {
     var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     return new EntityChanges(
-        Node.get(system).client(), timeout, EntitiesRoute.namespaceOf(namespace));
+        JournalNode.get(system).client(), timeout, EntitiesRoute.namespaceOf(namespace));
   }
 }

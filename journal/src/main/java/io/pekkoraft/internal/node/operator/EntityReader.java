@@ -5,7 +5,7 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.store.EventRequest.LoadState;
@@ -65,7 +65,7 @@ public final class EntityReader {
   public EntityReader(ActorSystem<?> system, Namespace namespace) {
     this.system = system;
     this.namespace = namespace;
-    this.client = Node.get(system).client();
+    this.client = JournalNode.get(system).client();
     this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);

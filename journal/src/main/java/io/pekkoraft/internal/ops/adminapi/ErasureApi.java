@@ -3,6 +3,7 @@ package io.pekkoraft.internal.ops.adminapi;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.pekkoraft.internal.core.common.values.WrittenAsWord;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +42,7 @@ public interface ErasureApi {
     }
   }
 
-  enum State {
+  enum State implements WrittenAsWord {
     ERASED,
     ERASING,
     /**

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.ops.repair;
 
+import io.pekkoraft.internal.core.common.values.WrittenAsWord;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -35,7 +36,7 @@ public record CleanupScope(
     Optional<Duration> minAge,
     Set<RepairOption> options) {
   /** The kind of data that a cleanup deletes. */
-  public enum Data {
+  public enum Data implements WrittenAsWord {
     /**
      * Deletes whole entities, with their events, snapshots and durable state. The queries for
      * persistence ids no longer return the entity's id afterwards. If the entity's actor is running

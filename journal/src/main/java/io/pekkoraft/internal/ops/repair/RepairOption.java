@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.ops.repair;
 
+import io.pekkoraft.internal.core.common.values.WrittenAsWord;
+
 /**
  * An option for a deletion that is described by a {@link CleanupScope}, or for the replacement of
  * an event. An option that does not apply to an operation is ignored.
  */
-public enum RepairOption {
+public enum RepairOption implements WrittenAsWord {
   /**
    * Makes a change even if it has {@linkplain RepairReport.Change#risks risks}, such as leaving an
    * entity unable to recover.

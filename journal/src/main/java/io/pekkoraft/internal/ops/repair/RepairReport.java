@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.ops.repair;
 
+import io.pekkoraft.internal.core.common.values.WrittenAsWord;
 import java.util.List;
 
 /**
@@ -13,7 +14,7 @@ import java.util.List;
  */
 public record RepairReport(List<Change> changes, List<String> notes) {
   /** The status of a {@link Change}. */
-  public enum Status {
+  public enum Status implements WrittenAsWord {
     /** The change is part of a preview, and would be made if the repair were applied. */
     PLANNED,
     /**

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.ops.status;
 
-import io.pekkoraft.internal.ops.adminapi.ReaderLag;
+import io.pekkoraft.internal.ops.plugin.PluginUsage.Query;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.plugin.PluginServices;
 import java.util.Comparator;
@@ -11,19 +11,15 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * A summary, for the cluster status, of the persistence queries on this node that read the same
- * feed. A feed is the ordered sequence of entries that a query reads, such as the events of one
- * entity type. Queries by persistence id or by tag are an exception: all queries of one such kind
- * share a summary, whichever id or tag they read.
+ * Summarizes, for the cluster status, the persistence queries on this node that read the same feed.
+ * A feed is the ordered sequence of entries that a query reads, such as the events of one entity
+ * type. Queries by persistence id or by tag are an exception: all queries of one such kind share a
+ * summary, whichever id or tag they read.
  *
- * @param query a description of the feed
- * @param readers the number of running queries that read the feed. A query with several feeds
- *     counts once for each
- * @param lagMillis the highest lag among these queries, in milliseconds. The lag of a query is
- *     normally the age of the entries that its consumer is processing or waiting for, or 0 if the
- *     consumer has caught up
+ * <p>A query with several feeds counts once for each. The lag of a summary is the highest lag among
+ * its queries.
  */
-record QueryUsage(String query, int readers, long lagMillis) {
+public final class QueryUsage {
   /**
    * The maximum number of feeds that a node reports. The limit is needed because an application may
    * have separate feeds for each of its tenants.
@@ -33,20 +29,22 @@ record QueryUsage(String query, int readers, long lagMillis) {
   private static final Set<Feed.Kind> UNNAMED =
       Set.of(Feed.Kind.EVENTS_BY_ID, Feed.Kind.EVENTS_BY_TAG, Feed.Kind.STATES_BY_TAG);
 
+  private QueryUsage() {}
+
   /**
    * Returns the summaries for this node, in order of decreasing lag, limited to {@link #MAX_FEEDS}
    * entries.
    */
-  static List<QueryUsage> of(ActorSystem<?> system) {
-    var byName = new TreeMap<String, QueryUsage>();
+  public static List<Query> of(ActorSystem<?> system) {
+    var byName = new TreeMap<String, Query>();
     for (var reader : PluginServices.runningReaders(system)) {
       for (var feed : reader.query().feeds()) {
         var name = nameOf(feed);
-        byName.merge(name, new QueryUsage(name, 1, reader.lag().toMillis()), QueryUsage::plus);
+        byName.merge(name, new Query(name, 1, reader.lag().toMillis()), QueryUsage::plus);
       }
     }
     return byName.values().stream()
-        .sorted(Comparator.comparingLong(QueryUsage::lagMillis).reversed())
+        .sorted(Comparator.comparingLong(Query::lagMillis).reversed())
         .limit(MAX_FEEDS)
         .toList();
   }
@@ -65,11 +63,8 @@ record QueryUsage(String query, int readers, long lagMillis) {
         + (hasAllSlices ? "" : ", slices " + feed.minSlice() + "-" + feed.maxSlice());
   }
 
-  private QueryUsage plus(QueryUsage other) {
-    return new QueryUsage(query, readers + other.readers, Math.max(lagMillis, other.lagMillis));
-  }
-
-  ReaderLag on(String node) {
-    return new ReaderLag(node, query, readers, lagMillis);
+  private static Query plus(Query one, Query other) {
+    return new Query(
+        one.query(), one.readers() + other.readers(), Math.max(one.lagMillis(), other.lagMillis()));
   }
 }

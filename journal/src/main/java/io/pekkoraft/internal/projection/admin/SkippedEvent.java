@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.admin;
 
+import io.pekkoraft.internal.core.common.values.WrittenAsWord;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -29,7 +30,7 @@ public record SkippedEvent(
     Instant time) {
 
   /** The reason why an event was skipped. */
-  public enum Reason {
+  public enum Reason implements WrittenAsWord {
     /**
      * Processing the event failed, and the projection has the recovery strategy {@code skip} or
      * {@code retryAndSkip}.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.core.group.CommandStatistics;
+import io.pekkoraft.internal.ops.plugin.PluginUsage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +46,7 @@ class TrafficWindowTest {
         new NodeUsage(
             Optional.empty(),
             new TrafficWindow.Recent(5, counters(100, 14)),
-            List.of(new QueryUsage("all events", 1, 2)),
+            List.of(new PluginUsage.Query("all events", 1, 2)),
             false,
             Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
             List.of(),

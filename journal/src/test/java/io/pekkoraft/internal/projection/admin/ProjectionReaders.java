@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.projection.admin;
 
-import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.node.JournalNode;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Creates the {@link ProjectionReader} of a node, as the admin routes do. */
@@ -10,6 +9,8 @@ public final class ProjectionReaders {
 
   public static ProjectionReader of(ActorSystem<?> system) {
     return new ProjectionReader(
-        system, Node.get(system).client(), ClusterMonitor.get(system).projections().orElseThrow());
+        system,
+        JournalNode.get(system).client(),
+        JournalNode.get(system).maintenance().projections());
   }
 }

@@ -15,6 +15,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -219,7 +220,7 @@ class BackupOverNodesTest {
   @Order(3)
   @DisplayName("a backup begins again if a node is lost before its groups are read")
   void killedNode() throws Exception {
-    var lastGroup = Node.get(nodes.system("n1")).store().groups().get(GROUPS - 1);
+    var lastGroup = JournalNode.get(nodes.system("n1")).store().groups().get(GROUPS - 1);
     var leader =
         awaitValue(() -> await(lastGroup.admin().leader()), Optional::isPresent).get().id();
     var address = Node.get(nodes.system("n1")).placement().nodeOf(leader).orElseThrow();

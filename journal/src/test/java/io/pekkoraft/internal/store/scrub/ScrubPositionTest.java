@@ -8,7 +8,7 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.BitFlips;
@@ -59,7 +59,7 @@ class ScrubPositionTest {
   }
 
   private void commit(RowChange change) throws Exception {
-    await(Node.get(node).client().ask(TestRows.commit("view", change), Notebook.TIMEOUT));
+    await(JournalNode.get(node).client().ask(TestRows.commit("view", change), Notebook.TIMEOUT));
   }
 
   private ScrubPosition loaded() {

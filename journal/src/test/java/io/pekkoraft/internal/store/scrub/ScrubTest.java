@@ -12,6 +12,7 @@ import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.store.replica.NodeStore;
@@ -141,7 +142,7 @@ class ScrubTest {
   /** Runs a pass, and returns what it has read, as a number of spans. */
   private static double spansOfPass(ActorSystem<?> node) throws Exception {
     var before = ScrubStatus.get(node).bytes();
-    assertThat(await(Node.get(node).store().scrub().orElseThrow().runPass())).isTrue();
+    assertThat(await(JournalNode.get(node).store().scrub().orElseThrow().runPass())).isTrue();
     return (double) (ScrubStatus.get(node).bytes() - before) / ReplicaComparison.SPAN_BYTES;
   }
 }

@@ -11,7 +11,7 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
-import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.TestEvents;
@@ -257,7 +257,7 @@ class ConsoleBrowserTest {
   }
 
   private void showsAnyIdOfATenant() throws Exception {
-    var client = Node.get(nodes.get("n1")).client();
+    var client = JournalNode.get(nodes.get("n1")).client();
     var id = "@b:thing:<i>lamp\n/1";
     for (var write :
         List.of(

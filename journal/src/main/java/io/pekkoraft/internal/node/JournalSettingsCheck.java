@@ -44,9 +44,6 @@ final class JournalSettingsCheck {
    * @throws IllegalArgumentException if an archive is configured
    */
   static void run(Config config) {
-    if (!config.hasPath(ARCHIVE)) {
-      return; // Without the journal module, its settings are rejected as unknown.
-    }
     if (!Set.of("", "off").contains(config.getString(ARCHIVE))) {
       throw new IllegalArgumentException(
           ARCHIVE

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.ops.metrics;
 
-import static io.pekkoraft.internal.ops.metrics.ClusterGauges.lagSeconds;
+import static io.pekkoraft.internal.ops.metrics.ProjectionGauges.lagSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class ClusterGaugesTest {
+class ProjectionGaugesTest {
   @Test
   @DisplayName("the lag of a projection is 0 only if that of each instance is known to be 0")
   void lag() {
