@@ -20,7 +20,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-@Slow
+@FullTier
 class DefaultTimeoutTest {
   private static final String REASON = "It hangs on purpose, and only DefaultTimeoutTest runs it.";
 

@@ -26,18 +26,25 @@ import org.junit.platform.launcher.TestIdentifier;
 /**
  * A JUnit listener that redirects the output of each test class to a file in {@code
  * target/test-logs}. The console shows only the failures, each with its part of that file, and the
- * durations of slow classes, with a note if such a class is not marked {@link Slow}. JUnit
+ * durations of slow classes, with a note if such a class may belong to the {@link FullTier}. JUnit
  * discovers this listener through the service loader. The listener does nothing unless {@code
  * -Dtests.quiet=true} is set.
  */
 public final class TestOutput implements TestExecutionListener {
   private static final boolean IS_QUIET = Boolean.getBoolean("tests.quiet");
-  private static final boolean RUNS_FAST_TESTS = Slow.TAG.equals(System.getProperty("tests.later"));
+  private static final boolean RUNS_DEFAULT_TIER = !Boolean.getBoolean("tests.full");
   private static final Path DIRECTORY = Path.of("target", "test-logs");
   private static final Duration SLOW = Duration.ofSeconds(3);
 
-  /** These show what the project is for, so {@code mvn test} runs them however long they take. */
-  private static final Pattern ALWAYS_RUN = Pattern.compile("Lab[A-Z]\\w+|KilledLeaderTest");
+  /** Above the few seconds that the first class of a fork needs to load Pekko. */
+  private static final Duration TOO_SLOW_FOR_DEFAULT_TIER = Duration.ofSeconds(10);
+
+  /**
+   * The labs and each module's real cluster, which the default tier runs however long they take.
+   */
+  private static final Pattern ALWAYS_RUN =
+      Pattern.compile(
+          "Lab[A-Z]\\w+|(RaftGroupOverNodes|MachineGroupFailover|KilledLeader|CtlOverNodes)Test");
 
   private static final int MAX_SHOWN_LINES = 200;
 
@@ -82,9 +89,13 @@ public final class TestOutput implements TestExecutionListener {
   }
 
   private static void showTime(Class<?> testClass, Duration took) {
-    var lacksMark = RUNS_FAST_TESTS && !ALWAYS_RUN.matcher(testClass.getSimpleName()).matches();
+    var lacksMark =
+        RUNS_DEFAULT_TIER
+            && took.compareTo(TOO_SLOW_FOR_DEFAULT_TIER) >= 0
+            && !ALWAYS_RUN.matcher(testClass.getSimpleName()).matches();
     CONSOLE.printf(
-        "%4d s  %s%s%n", took.toSeconds(), testClass.getName(), lacksMark ? " lacks @Slow" : "");
+        "%4d s  %s%s%n",
+        took.toSeconds(), testClass.getName(), lacksMark ? " lacks @FullTier" : "");
   }
 
   private static Optional<Class<?>> outermostClass(TestIdentifier test) {

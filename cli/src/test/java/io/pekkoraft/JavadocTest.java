@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * Checks that the public API, including the test kit, is documented. Javadoc's own check would also
  * demand a tag for each parameter, which leads to comments that repeat the name.
  */
-@Slow
+@FullTier
 class JavadocTest {
   /** The comment of each public declaration; empty if it has none. */
   private static final Map<String, String> COMMENTS = new TreeMap<>();

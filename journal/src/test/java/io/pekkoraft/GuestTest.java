@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that the library affects the actor system and the Pekko settings of an application only in
  * the ways that the documentation describes.
  */
+@FullTier
 class GuestTest {
   /** The page that lists the settings and internal classes of Pekko on which the library relies. */
   static final Path PAGE = Path.of("docs/reference/pekko-internals.md");

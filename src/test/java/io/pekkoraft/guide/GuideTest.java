@@ -10,7 +10,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.Transfers;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.guide.Counter.Add;
@@ -44,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the examples and the settings that the guide to the library shows. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class GuideTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
@@ -97,7 +96,6 @@ class GuideTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the three nodes of several-nodes.md form a group, and a fourth one joins it")
   void nodes() throws Exception {
     var applicationConf =

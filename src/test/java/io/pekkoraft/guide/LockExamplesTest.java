@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.UserPages;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Contains and runs the code examples of docs/raft/locks.md. */
+@FullTier
 class LockExamplesTest {
   private static final class Invoices {
     private volatile boolean shouldStop;

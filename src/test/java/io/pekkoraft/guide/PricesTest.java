@@ -4,10 +4,10 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.Term;
 import io.pekkoraft.guide.Prices.GetPrice;
 import io.pekkoraft.guide.Prices.Price;
@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Runs the code examples of docs/raft/notifications.md and docs/raft/leader-actor.md. */
-@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class PricesTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -3,7 +3,7 @@ package io.pekkoraft.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.Simulation;
 import io.pekkoraft.testkit.StateMachineTestKit;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.TestInstance;
 
 /** Runs the code examples of docs/raft/time-and-timers.md. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class SeatsTest {
   private final ActorTestKit testKit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));

@@ -10,6 +10,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
@@ -93,6 +94,7 @@ class ApplicationErrorTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "a handler that overflows the stack stops only its own group, until the entry is skipped")
   void stackOverflow() throws Exception {

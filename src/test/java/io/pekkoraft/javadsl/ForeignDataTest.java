@@ -3,15 +3,15 @@ package io.pekkoraft.javadsl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import java.nio.file.Files;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Starts a group with a journal or a directory that does not belong to the rest of its data. */
-@Slow
+@FullTier
 class ForeignDataTest extends WithRestartedGroup {
   @Test
   @DisplayName("a group in the embedded journal does not start on an empty database")

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullTier
 class JournalPluginTest {
   @TempDir Path directory;
 
@@ -90,7 +91,6 @@ class JournalPluginTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a group survives a restart on a database, with pekko-persistence-jdbc")
   void jdbc() throws Exception {
     var config =

@@ -9,7 +9,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.SumMachine;
@@ -47,7 +46,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the leader's actor, which is an application actor that runs on a node while the node's peer
  * is the leader. These tests use a real peer. The simulation tests cover elections and partitions.
  */
-@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LeaderActorTest {
   private static final PeerId P1 = PeerId.of("p1");

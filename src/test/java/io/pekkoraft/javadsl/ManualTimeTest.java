@@ -8,11 +8,11 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that Pekko's {@code ManualTime} drives the timers of peers and clients, so that an
  * application's tests can control the time.
  */
-@Slow
+@FullTier
 class ManualTimeTest {
   private static final Set<PeerId> THREE = PeerId.setOf("p1", "p2", "p3");
   private static final Duration SECOND = Duration.ofSeconds(1);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
@@ -14,7 +15,6 @@ import io.pekkoraft.PublishingMachine.GetCount;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.Posted;
 import io.pekkoraft.RaftException.SubscriptionFailed;
-import io.pekkoraft.Slow;
 import io.pekkoraft.Term;
 import java.util.List;
 import java.util.TreeMap;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * leader's node stops, and that the application actor that runs beside the leader moves to the new
  * leader. The simulation tests cover the other faults.
  */
-@Slow
+@FullTier
 class NotificationsOverNodesTest {
   private static final String SETTINGS =
       """

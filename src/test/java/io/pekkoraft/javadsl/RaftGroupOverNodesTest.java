@@ -45,7 +45,6 @@ import org.junit.jupiter.api.Test;
  * Tests a plain group (a Raft group whose peers the application spawns itself) whose peers run on
  * separate real nodes. The simulation tests cover how the protocol handles faults.
  */
-@FullTier
 @FourEventLoops
 class RaftGroupOverNodesTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -98,6 +97,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "every node accepts requests and administers the group, and each caller gets its own reply")
   void anyNode() throws Exception {
@@ -141,6 +141,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "if the nodes accept newcomers, another node uses the group without a peer, and then joins"
           + " it; a peer that could not be spawned is not announced")
@@ -178,6 +179,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "a node answers stale reads from its own peer, also when the other nodes have stopped")
   void localReads() throws Exception {
@@ -224,6 +226,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("the heartbeats of many groups, and their replies, share messages")
   void coalescing() throws Exception {
     // Twice the wait, so that two of any three groups with the same leader meet in a message.
@@ -245,6 +248,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "spawn and join reject wrong addresses, an oversized limit and a second peer, and change"
           + " nothing")

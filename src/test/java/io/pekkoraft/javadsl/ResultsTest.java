@@ -8,12 +8,12 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.ResultLost;
-import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.testkit.StateMachineTestKit;
 import java.time.Duration;
@@ -34,8 +34,8 @@ import org.pcollections.TreePVector;
  * Tests that queries and their results behave the same on the leader's node as on another node,
  * where they have to cross the network.
  */
-@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class ResultsTest {
   sealed interface Phase {}
 

@@ -18,7 +18,6 @@ import io.pekkoraft.PublishingMachine.PostUnserializable;
 import io.pekkoraft.PublishingMachine.Posted;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
-import io.pekkoraft.Slow;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
@@ -42,7 +41,6 @@ import org.junit.jupiter.api.TestInstance;
  * Tests the stream of a subscription to the values that a state machine publishes, with Jackson
  * serialization. The simulation tests cover faults of the Raft group.
  */
-@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public class SubscribeTest {
   @AutoClose("shutdownTestKit")

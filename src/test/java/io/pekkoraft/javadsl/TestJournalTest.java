@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.javadsl.ManualTimeTest.Counter;
 import io.pekkoraft.javadsl.ManualTimeTest.Increment;
 import java.nio.file.Path;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests which journal the peers use when an application's test configures an in-memory journal as
  * Pekko's default. Such a test must not write to the data directory unexpectedly.
  */
-@Slow
 class TestJournalTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final Config TEST_KIT = PersistenceTestKitPlugin.config();

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * Tests that locks keep working while the application blocks threads in its callbacks and jobs. The
  * tests use real threads, and a clock that only the test advances.
  */
-@Slow
+@FullTier
 class BlockedCallbacksTest {
   /** More than the threads of the client dispatcher, and of Pekko's blocking dispatcher. */
   private static final int MANY = 100;

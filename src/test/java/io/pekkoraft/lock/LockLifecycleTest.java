@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * when the Raft group that manages the locks is deleted and created again. The tests use real actor
  * systems and a group of one peer.
  */
-@Slow
+@FullTier
 class LockLifecycleTest {
   private final ActorTestKit kit =
       ActorTestKit.create(

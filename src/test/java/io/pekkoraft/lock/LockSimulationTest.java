@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class LockSimulationTest {
   @Test
   @DisplayName("waiters get the lock in their order, by a notification and with rising tokens")
@@ -109,7 +108,6 @@ class LockSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a seed replays its run")
   void replays() {
     assertThat(LockChaos.run(2)).isEqualTo(LockChaos.run(2));

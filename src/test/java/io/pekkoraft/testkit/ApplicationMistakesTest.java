@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.WithoutLogging;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Checks that a simulation fails with a clear message when the application's code is faulty. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class ApplicationMistakesTest {
   /** A command, query or result that no serializer accepts. */
   private record Unserializable() implements Command<Integer>, Query<Integer> {}

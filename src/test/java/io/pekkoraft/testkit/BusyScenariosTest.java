@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
 class BusyScenariosTest {
   private static final int SEEDS = Seeds.count(20);
 

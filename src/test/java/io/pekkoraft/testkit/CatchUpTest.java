@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class CatchUpTest {
   private static final int SEEDS = Seeds.count(3);
   private static final String SMALL_MEMORY =

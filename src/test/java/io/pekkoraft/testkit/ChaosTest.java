@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Coverage.Kind;
 import java.lang.management.ManagementFactory;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class ChaosTest {
   /** With fewer seeds, some faults, role transitions or outcomes may not occur. */
   private static final int SEEDS_FOR_FULL_COVERAGE = 60;

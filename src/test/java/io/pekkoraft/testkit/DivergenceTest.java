@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class DivergenceTest {
   private static void overSeeds(int inFullTier, LongConsumer scenario) {
     LongStream.rangeClosed(1, Math.max(2, Seeds.count(inFullTier))).forEach(scenario);

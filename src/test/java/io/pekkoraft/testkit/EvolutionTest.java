@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.StateMachine;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests {@link Evolution} with the examples of docs/journal/schema-evolution.md, in which version 2
  * of an order adds the field {@code notes}.
  */
+@FullTier
 class EvolutionTest {
   @TempDir private Path recorded;
 

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a simulation fails if it is in a livelock, is blocked, or loops forever. */
-@Slow
+@FullTier
 class HangingSeedTest {
   /** Runs {@code action} in its command handler. */
   private static final class ActingMachine extends StateMachine<Integer> {
@@ -99,7 +98,6 @@ class HangingSeedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "a handler that blocks fails the run with the seed and the stack, and the JVM goes on")
   void blockedHandler() throws Exception {
@@ -108,7 +106,6 @@ class HangingSeedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a handler that loops forever halts the JVM, which prints the seed and the stack")
   void spinningHandler() throws Exception {
     assertThat(outputOfChild("spin", 1))

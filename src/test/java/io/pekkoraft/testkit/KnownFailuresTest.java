@@ -2,10 +2,10 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * reads.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class KnownFailuresTest {
   private static final int SEEDS = Seeds.count(20);
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);

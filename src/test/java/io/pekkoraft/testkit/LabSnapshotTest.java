@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Seeds;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Part 2D of the Raft lab of the MIT course 6.824: snapshots. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@FullTier
 class LabSnapshotTest {
   private static final int SEEDS = Seeds.count(5);
   private static final int ENTRIES_PER_SNAPSHOT = 10;

@@ -2,10 +2,10 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * Tests membership changes (§6, thesis §4) in the simulator. {@code -Dsim.seed=N} runs only seed N.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class MembershipSuiteTest {
   private static final int SEEDS = Seeds.count(8);
 

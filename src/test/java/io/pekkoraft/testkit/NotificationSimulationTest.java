@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
@@ -16,9 +16,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests subscriptions to a state machine's notifications in the simulator, under scripted faults
  * ({@link NotificationScenarios}) and under random faults ({@link NotificationChaos}).
  */
-@Slow
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@FullTier
 class NotificationSimulationTest {
   private static void overSeeds(LongConsumer scenario) {
     LongStream.rangeClosed(1, Seeds.count(4)).forEach(scenario);

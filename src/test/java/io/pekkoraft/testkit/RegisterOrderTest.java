@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.Registers.CompareAndSet;
 import io.pekkoraft.testkit.Registers.Get;
 import io.pekkoraft.testkit.Registers.OnKey;
@@ -85,6 +86,7 @@ class RegisterOrderTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "on thousands of small histories, the verdict equals that of the general linearizability"
           + " search")

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import io.pekkoraft.testkit.CountingStateMachine.Count;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulated")
-@Slow
+@FullTier
 class SimulationTest {
   private static Simulation.Run scenario(long seed) {
     return Simulation.of(CountingStateMachine::new)
@@ -44,7 +43,6 @@ class SimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("one seed gives the same run in another process, which uses the replicated journal")
   void deterministicOverProcesses() throws Exception {
     assertThat(outputOf(SimulationTest.class, 1)).contains("hash " + scenario(7).hash());

@@ -4,6 +4,7 @@ import static io.pekkoraft.UserPages.codeBlocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Repository;
 import io.pekkoraft.UserPages;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that the code in the pages for users matches the samples and the tested examples. */
+@FullTier
 class ExcerptsTest {
   private static final String SOURCES = "src/test/java/io/pekkoraft/guide";
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import io.pekkoraft.UserPages;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -30,7 +29,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
  * Checks the Java examples in README.md and docs/journal/README.md. The test compiles each code
  * block as a source file, without adding anything, and runs it in a JVM.
  */
-@Slow
+@FullTier
 class ReadmeTest {
   private static final Path README = Path.of("README.md");
   private static final Path JOURNAL_README = Path.of("docs/journal/README.md");
@@ -66,7 +65,6 @@ class ReadmeTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the seat's timer ends the reservation, also in a second run on the same data")
   void seat() throws Exception {
     assertPromisedLine(README, run("Seat", ""), "Ada's reservation has expired");
@@ -74,14 +72,12 @@ class ReadmeTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the test with a probe passes")
   void probe() throws Exception {
     assertThat(run(PeerTestRunner.class.getName(), "")).contains("Passed: 1");
   }
 
   @Test
-  @FullTier
   @DisplayName("with the printed settings, the shop finds its bestseller in the view")
   void shop() throws Exception {
     var settings = UserPages.codeBlocks(JOURNAL_README, "hocon").get(0);

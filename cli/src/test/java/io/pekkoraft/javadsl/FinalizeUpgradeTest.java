@@ -6,9 +6,9 @@ import static io.pekkoraft.internal.core.common.util.FormatVersions.OF_0_4_0;
 import static io.pekkoraft.internal.core.common.util.FormatVersions.OF_0_5_0;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests when the groups, the data directory and the backups of a node get the new format. */
-@Slow
+@FullTier
 class FinalizeUpgradeTest {
   @TempDir Path directory;
 

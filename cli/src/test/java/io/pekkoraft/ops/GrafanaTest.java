@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent.QuorumLost;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the dashboard in ops/grafana without running Grafana. */
+@FullTier
 class GrafanaTest {
   private static final Pattern METRIC =
       Pattern.compile("\\b(?:pekko|jvm|process|system)_[a-z0-9_]+");

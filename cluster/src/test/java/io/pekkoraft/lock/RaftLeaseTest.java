@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ import scala.concurrent.duration.FiniteDuration;
  * tests call the API directly, and also through Cluster Singleton and Cluster Sharding.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class RaftLeaseTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

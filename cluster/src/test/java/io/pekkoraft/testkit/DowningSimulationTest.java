@@ -3,8 +3,8 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Named.named;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction.Reason;
 import java.time.Duration;
 import java.util.TreeMap;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * simulated, which makes the runs fast enough to reach rare cases.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class DowningSimulationTest {
   static Stream<Named<LongConsumer>> scenarios() {
     return Stream.of(

@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.store.javadsl.Backups;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Starts a restored group, or a node of the replicated journal, on another journal plugin. */
-@Slow
+@FullTier
 class ForeignJournalTest extends WithRestartedGroup {
   private void restoreInto(String dataDir) throws Exception {
     await(Backups.of(kit.system()).create(directory.resolve("backup")));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Gap;
@@ -65,8 +65,8 @@ import org.junit.jupiter.api.TestMethodOrder;
  * deleted or erased. Each test uses a view and a tag that are named after the test, and an entity
  * that is stored in a different Raft group than the view.
  */
-@Slow
 @TestMethodOrder(OrderAnnotation.class)
+@FullTier
 class DeletedEventsTest {
   private static final int GROUPS = 2;
 

@@ -6,7 +6,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.health.Health;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
  * Tests that a projection instance whose handler blocks or fails does not stop other work on the
  * node, and that an operator can see the problem.
  */
-@Slow
+@FullTier
 class InstanceIsolationTest extends ProjectionFixture {
   private final Set<String> places = ConcurrentHashMap.newKeySet();
   private final Set<String> onOtherThreads = ConcurrentHashMap.newKeySet();

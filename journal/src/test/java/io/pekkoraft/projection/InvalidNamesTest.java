@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ShardedProjection;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * Tests that the projection factories and {@code ShardedProjection.init} reject an invalid
  * projection name immediately, and that {@code init} rejects a name that is already running.
  */
+@FullTier
 class InvalidNamesTest {
   private static final ActorTestKit KIT = ActorTestKit.create();
 

@@ -6,7 +6,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.runtime.StoreProjection;
@@ -64,7 +64,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * Tests projections that store only their offsets in the event store, and have no view. The tests
  * use Pekko's own {@code ProjectionBehavior}, {@code ProjectionManagement} and projection test kit.
  */
-@Slow
+@FullTier
 class RaftProjectionTest extends ProjectionFixture {
   private final List<Object> seen = new CopyOnWriteArrayList<>();
 

@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.internal.core.common.util.Slices;
@@ -46,7 +46,7 @@ import scala.collection.immutable.Map$;
  * Tests, through the public API, how projections that read events by slices continue when their set
  * of instances changes. The tests also cover the migration of a projection from tags to slices.
  */
-@Slow
+@FullTier
 class RescalingTest extends ProjectionFixture {
   private final Map<String, Long> lastNumbers = new HashMap<>();
   private final List<String> written = new ArrayList<>();

@@ -5,7 +5,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -51,7 +51,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * Tests projections that read the events of several entity types. In these tests, one letter stands
  * for each entity type, and a view concatenates the events that it receives.
  */
-@Slow
+@FullTier
 class SeveralTypesTest extends ProjectionFixture {
   private static final String ROW = "all";
 

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.internal.projection.admin.SkippedEvent;
 import io.pekkoraft.internal.projection.admin.SkippedEvent.Reason;
@@ -61,7 +61,7 @@ import scala.Option;
  * or an operator's command. Each way must leave a record of the skipped event, and must skip no
  * other event.
  */
-@Slow
+@FullTier
 class SkipsTest extends ProjectionFixture {
   private final List<Object> seen = new CopyOnWriteArrayList<>();
 

@@ -5,7 +5,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -35,7 +35,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * Tests how projections handle sources that split, reorder or repeat envelopes. In these tests, an
  * envelope is a string that starts with its offset: for example, "2b" has the offset 2.
  */
-@Slow
+@FullTier
 class UnfitSourcesTest extends ProjectionFixture {
   private static final List<LongFunction<Object>> OFFSET_TYPES =
       List.of(Offset::sequence, UnfitSourcesTest::partition);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.ProjectionStatus.TableSize;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.projection.javadsl.RaftProjection;
@@ -55,7 +55,7 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
-  @Slow
+  @FullTier
   @DisplayName(
       "one envelope renames 20 000 rows, in as many calls as for 2, and readers see all or none")
   void rename() throws Exception {
@@ -94,7 +94,7 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
-  @Slow
+  @FullTier
   @DisplayName("one envelope changes 31 MiB, and a larger change is left to the recovery strategy")
   void largestChange() throws Exception {
     var view = View.of(name, byte[].class);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.plugin.PluginStore;
@@ -67,7 +67,7 @@ import scala.concurrent.duration.FiniteDuration;
  * Tests views, the read models that projections fill in the event store, including their rows,
  * indexes, queries and paging. The tests run on RocksDB and use the public API.
  */
-@Slow
+@FullTier
 class ViewTest extends ProjectionFixture {
   record Item(String text, BigDecimal number, Instant time) implements CborSerializable {}
 

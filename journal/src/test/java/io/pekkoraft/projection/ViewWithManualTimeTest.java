@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.plugin.PluginStore;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
  * the time does not advance. An application's tests may use {@code ManualTime} to control the
  * timers of their entities.
  */
-@Slow
+@FullTier
 class ViewWithManualTimeTest {
   private static final View<Long> VIEW = View.of("latest", Long.class);
 

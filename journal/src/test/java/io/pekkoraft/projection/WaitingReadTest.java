@@ -5,8 +5,8 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.store.EventRecord;
@@ -45,7 +45,7 @@ import scala.jdk.javaapi.FutureConverters;
  * Tests the reported lag of a view, and reads that wait until the view includes a write, while the
  * projection's instances are running. Each test uses its own name as the tag of its events.
  */
-@Slow
+@FullTier
 class WaitingReadTest extends ProjectionFixture {
   private static final Duration PATIENT = Duration.ofMinutes(1);
 

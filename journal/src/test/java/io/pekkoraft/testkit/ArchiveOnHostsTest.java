@@ -3,7 +3,6 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,7 +12,7 @@ import org.junit.jupiter.api.Test;
  * running the {@link ArchiveScenarios} on simulated nodes.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class ArchiveOnHostsTest {
   @Test
   @DisplayName("the next archiver uploads the writes that a lost one has missed, without a gap")
@@ -22,14 +21,12 @@ class ArchiveOnHostsTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the first generation expires, while each time stays restorable for the retention")
   void expiry() {
     ArchiveScenarios.expiry(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("under random faults each shown time restores exactly, and the seed replays the run")
   void replays() {
     assertThat(ArchiveScenarios.chaos(1, 3).hash()).isEqualTo(ArchiveScenarios.chaos(1, 3).hash());

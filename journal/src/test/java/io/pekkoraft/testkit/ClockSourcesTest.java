@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import java.time.Duration;
 import java.util.List;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulated")
-@Slow
+@FullTier
 class ClockSourcesTest {
   /** Longer than a clock's last report counts. */
   private static final Duration SILENCE = Duration.ofSeconds(65);

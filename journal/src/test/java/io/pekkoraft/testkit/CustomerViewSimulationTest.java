@@ -3,7 +3,6 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * CustomerViewChaos} on simulated nodes.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class CustomerViewSimulationTest {
   @Test
   @DisplayName("a source that merges, splits or filters gives an exact view, or is rejected")
@@ -25,7 +24,6 @@ class CustomerViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("an erasure does not succeed while a view has skipped the entity's last event")
   void skippedLastEvent() {
     CustomerViewScenarios.skippedLastEvent(1);
@@ -38,28 +36,24 @@ class CustomerViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a wait does not complete if the view lacks an earlier event of the entity")
   void waitsBehindLostEvents() {
     CustomerViewScenarios.waitsBehindLostEvents(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a new view and a rebuild are complete without the erased entities")
   void viewsAfterErasure() {
     CustomerViewScenarios.viewsAfterErasure(2);
   }
 
   @Test
-  @FullTier
   @DisplayName("a reader gets no partial answer while an instance is rejected")
   void partlyRejectedView() {
     CustomerViewScenarios.partlyRejectedView(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("an index whose function throws on an old row does not stop the events")
   void throwingIndex() {
     CustomerViewScenarios.throwingIndex(1);
@@ -73,7 +67,6 @@ class CustomerViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the seed replays the run")
   void replays() {
     assertThat(CustomerViewChaos.run(4).hash()).isEqualTo(CustomerViewChaos.run(4).hash());

@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
  * {@link DisasterScenarios} and {@link DisasterChaos} on simulated hosts.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class DisasterSimulationTest {
   @Test
   @DisplayName("two planned failovers in a row lose nothing, also with another number of groups")

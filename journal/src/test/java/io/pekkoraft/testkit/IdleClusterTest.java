@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import java.time.Duration;
 import java.util.Map;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * docs/internals/idle.md}.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class IdleClusterTest {
   private static final int SECONDS = 20;
 

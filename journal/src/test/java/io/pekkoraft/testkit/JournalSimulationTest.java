@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * scenarios are in {@link JournalScenarios} and {@link RefillScenarios}.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class JournalSimulationTest {
   @Test
   @DisplayName("without faults, only an actor that competes with another fails")
@@ -42,14 +41,12 @@ class JournalSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a failed leader's member is downed within seconds, and only after it has stopped")
   void failover() {
     JournalScenarios.failover(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("lost replies and elections fail no command")
   void lostReplies() {
     JournalScenarios.lostReplies(1);
@@ -62,21 +59,18 @@ class JournalSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("with skewed clocks, all readers see one order, and one node's writes keep theirs")
   void skewedClocks() {
     JournalScenarios.skewedClocks(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("with one clock, no write precedes its cause, whichever nodes write them")
   void oneClock() {
     JournalScenarios.oneClock(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a run with random faults passes, and its seed replays it")
   void replays() {
     assertThat(JournalScenarios.chaos(2).hash()).isEqualTo(JournalScenarios.chaos(2).hash());

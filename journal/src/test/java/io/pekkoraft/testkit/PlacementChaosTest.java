@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import java.time.Duration;
@@ -24,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * a majority of its replicas is running and connected.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class PlacementChaosTest {
   private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
 
@@ -87,7 +86,6 @@ class PlacementChaosTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "with several groups on five nodes, the rest stays up without two of the first voters")
   void fiveVoters() {
@@ -153,7 +151,6 @@ class PlacementChaosTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a cut-off node with two empty newcomers does not stop the majority")
   void minorityWithNewcomers() {
     Hosts.run(
@@ -229,7 +226,6 @@ class PlacementChaosTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "under random faults, each group with a connected majority answers, and two sides never both"
           + " stay")
@@ -238,7 +234,6 @@ class PlacementChaosTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("under random faults, a machine group loses no command, and regains its replicas")
   void chaosWithMachine() {
     LongStream.rangeClosed(1, Seeds.count(2)).forEach(PlacementChaos::runWithMachine);
@@ -281,7 +276,6 @@ class PlacementChaosTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  @FullTier
   @DisplayName(
       "under load, three replicas become five, two nodes die, all groups serve, and shrink to the"
           + " survivors")
@@ -314,7 +308,6 @@ class PlacementChaosTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "on five nodes, one quorum decides for the placement and the only group while all nodes are"
           + " replaced")

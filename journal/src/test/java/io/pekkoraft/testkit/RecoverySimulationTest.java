@@ -3,7 +3,6 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,7 +12,7 @@ import org.junit.jupiter.api.Test;
  * data ({@link RepairCommandScenarios}) on simulated nodes.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class RecoverySimulationTest {
   @Test
   @DisplayName("a recovery from a lagging replica loses only the writes that its plan announces")
@@ -70,7 +69,6 @@ class RecoverySimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the guide restores service after random recoveries, and the seed replays the run")
   void randomRecoveries() {
     assertThat(RecoveryScenarios.chaos(3).hash()).isEqualTo(RecoveryScenarios.chaos(3).hash());
@@ -95,7 +93,6 @@ class RecoverySimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("random repairs change exactly what they say, and the seed replays the run")
   void randomRepairs() {
     assertThat(RepairCommandScenarios.chaos(1).hash())

@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
  * final segment of its archive. The tests run the {@link StopScenarios} on simulated nodes.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class StopSimulationTest {
   @Test
   @DisplayName("a node that was down during the closing is never elected")

@@ -3,7 +3,6 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,7 +12,7 @@ import org.junit.jupiter.api.Test;
  * data from the files) by running the {@link UpkeepScenarios} on simulated nodes.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class UpkeepSimulationTest {
   @Test
   @DisplayName("the scrub finds a flipped bit, and only that replica is refilled")
@@ -94,7 +93,6 @@ class UpkeepSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("no sound replica is outvoted under random faults, and the seed replays the run")
   void replays() {
     assertThat(UpkeepScenarios.chaos(6).hash()).isEqualTo(UpkeepScenarios.chaos(6).hash());

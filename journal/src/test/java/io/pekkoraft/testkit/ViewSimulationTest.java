@@ -3,7 +3,6 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,7 +13,7 @@ import org.junit.jupiter.api.Test;
  * ViewChaos}.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 class ViewSimulationTest {
   @Test
   @DisplayName("instances that run twice, share rows and fail apply each event once")
@@ -29,49 +28,42 @@ class ViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a view has all events but those on its list, also if rivals skip different ones")
   void skippingRivals() {
     ViewScenarios.skippingRivals(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("an unreadable event is listed by the commit that passes it")
   void unreadableEvent() {
     ViewScenarios.unreadableEvent(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a commit whose reply is lost takes effect once")
   void lostReply() {
     ViewScenarios.lostReply(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("an instance that has missed a rebuild changes no row")
   void missedRebuild() {
     ViewScenarios.missedRebuild(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a slow instance gets its turn at a row that another keeps changing")
   void slowInstance() {
     ViewScenarios.slowInstance(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a new index counts as complete only while it has all rows")
   void newIndex() {
     ViewScenarios.newIndex(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a commit follows its events in the one order, also if its clock is behind")
   void skewedClocks() {
     ViewScenarios.skewedClocks(1);
@@ -84,21 +76,18 @@ class ViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("at 200 events a second, that also holds for a follower that the leader defers")
   void localReadsOfManyEvents() {
     LocalReadScenarios.manyEvents(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("the quorum rounds of waits and reads leave out the deferred follower")
   void waitingReaders() {
     LocalReadScenarios.waitingReaders(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("an instance goes on if its node has no replica, or if its disk stalls")
   void withoutUsableReplica() {
     LocalReadScenarios.withoutUsableReplica(1);
@@ -111,21 +100,18 @@ class ViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a large change is seen wholly or not at all, also if its leader is cut off")
   void largeChanges() {
     ShelfLoad.largeChanges(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("both hold under random faults")
   void shelvesUnderFaults() {
     ShelfLoad.chaos(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("under random faults a view is the fold of its events, and the seed replays the run")
   void replays() {
     assertThat(ViewChaos.run(1).hash()).isEqualTo(ViewChaos.run(1).hash());
@@ -150,14 +136,12 @@ class ViewSimulationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a view is complete until the tag of its retired instance gets another event")
   void unusedTag() {
     ViewMaintenanceScenarios.unusedTag(1);
   }
 
   @Test
-  @FullTier
   @DisplayName("a backfill that fails is repeated, and no instance restarts")
   void failedBackfill() {
     ViewMaintenanceScenarios.failedBackfill(1);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.ModuleClassPath;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests an application that has only the core module and the Pekko modules that it needs. */
-@Slow
+@FullTier
 class CoreModuleTest {
   private static final String CLUSTER = "io.pekkoraft:pekko-raft-cluster_2.13. Add it";
   private static final String JOURNAL = "io.pekkoraft:pekko-raft-journal_2.13. Add it";

@@ -4,7 +4,7 @@ import static io.pekkoraft.testkit.linearizability.Operation.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.linearizability.RegisterTestbed.Add;
 import io.pekkoraft.testkit.linearizability.RegisterTestbed.Get;
 import io.pekkoraft.testkit.linearizability.RegisterTestbed.Load;
@@ -17,7 +17,7 @@ import io.pekkoraft.testkit.linearizability.Verdict.Undecided;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@FullTier
 class LinearizabilityTest {
   private static final int SMALL_HISTORIES = 10_000;
   private static final double FEW_LOST_REPLIES = 0.05;

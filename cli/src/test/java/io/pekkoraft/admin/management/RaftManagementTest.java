@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.guide.ConsoleExample;
@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
  * Tests the three ways to serve the web console and the admin routes: on the library's own HTTP
  * port, on another HTTP server of the application, and through Pekko Management.
  */
-@Slow
+@FullTier
 class RaftManagementTest {
   private static final String TOKEN = "0123456789abcdef0123";
   private static final String SHOWS = "{\"prefix\": \"Show|\"}";

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * started with {@link ClusterRaft}, and runs an application's state machine on nodes that the
  * library chooses.
  */
-@Slow
+@FullTier
 class ClusterRaftTest {
   private static final String NAME = "sum";
 

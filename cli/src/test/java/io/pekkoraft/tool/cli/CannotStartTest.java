@@ -3,6 +3,7 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.files.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a process that cannot start prints one line that gives the cause and what to do about
  * it.
  */
+@FullTier
 class CannotStartTest {
   @TempDir private Path data;
   private int nodePort = FreePorts.next();

@@ -8,9 +8,9 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
@@ -66,7 +66,7 @@ import picocli.CommandLine;
  * src/test/resources/transcripts} against real nodes. After changing the output of a command, run
  * this test with {@code -Dgolden=write} to update the transcripts, and review the diff.
  */
-@Slow
+@FullTier
 class CtlTranscriptsTest {
   /** No pause of a busy machine may fail a command, because most of them run only once. */
   private static final String PATIENCE =

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.tool.cli.Endpoints.Response;
 import java.io.IOException;
 import java.net.URI;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class EndpointsTest {
   private static final String NO_LEADER = "{\"status\": 503, \"detail\": \"no leader\"}";
 

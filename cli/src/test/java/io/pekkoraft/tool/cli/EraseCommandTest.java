@@ -6,9 +6,9 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code ctl erase} for a customer who has a row in a view, and a restore afterward. */
-@Slow
+@FullTier
 class EraseCommandTest {
   private static final String ANN = "Customer|ann";
   private static final String BOB = "Customer|bob";

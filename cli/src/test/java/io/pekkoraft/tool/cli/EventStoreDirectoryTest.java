@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.store.BitFlips;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and erase the replicas, and inspect the directory with the commands {@code journal dump} and
  * {@code journal verify}.
  */
-@Slow
+@FullTier
 class EventStoreDirectoryTest {
   private static final String GROUP = "stored";
   private static final SortedSet<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");

@@ -3,8 +3,8 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow
+@FullTier
 class JournalTest {
   private static final String SEGMENT = "\\d+\\.segment";
   private static final int WRITES = 120;

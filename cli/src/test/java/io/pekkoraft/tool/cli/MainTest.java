@@ -2,11 +2,13 @@ package io.pekkoraft.tool.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@FullTier
 class MainTest {
   @ParameterizedTest
   @ValueSource(

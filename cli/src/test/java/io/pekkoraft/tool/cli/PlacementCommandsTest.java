@@ -2,6 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Listing;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
@@ -15,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class PlacementCommandsTest {
   private static final String EMPTY_PLACEMENT =
       """

@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullTier
 class SalvageTest {
   private static final String SNAPSHOT = "take a snapshot";
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ class ScratchDirectoryTest {
   }
 
   @Test
-  @Slow
+  @FullTier
   @DisplayName("SIGTERM deletes the directory, even if the command does not stop")
   void terminated() throws Exception {
     var process =

@@ -2,6 +2,7 @@ package io.pekkoraft.tool.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class ServerSentEventsTest {
   @AutoClose("shutdownTestKit")
   private static ActorTestKit kit;

@@ -8,7 +8,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.SmallDashboard;
 import java.io.BufferedReader;
@@ -40,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the HTTP interface of the dashboard with an HTTP client instead of a browser. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
-@Slow
+@FullTier
 class DashboardHttpTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -257,7 +256,6 @@ class DashboardHttpTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a page that has stopped reading is disconnected, and another one can be opened")
   void disconnectsStalledPage() throws Exception {
     var stalled = new ArrayList<Socket>();

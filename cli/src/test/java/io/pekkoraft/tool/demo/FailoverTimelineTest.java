@@ -2,7 +2,6 @@ package io.pekkoraft.tool.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
 import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.util.List;
@@ -12,7 +11,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-@Slow
 class FailoverTimelineTest {
   private static final long KILLED_AT = 1000;
   private static final ObservedNode DOWN = node("n1", "DOWN", KILLED_AT);

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.node.http.RaftRoutes;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * peers.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class KeyValueHttpTest {
   private static final int MIB = 1024 * 1024;
 

@@ -4,6 +4,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.StateMachineTestKit;
 import io.pekkoraft.tool.demo.KeyValue.Change;
 import io.pekkoraft.tool.demo.KeyValue.CompareAndSet;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * Tests the state machine of the key-value demo with {@code StateMachineTestKit}, without running a
  * Raft group.
  */
+@FullTier
 class KeyValueTest {
   private static final Optional<Duration> TEN_SECONDS = Optional.of(ofSeconds(10));
 

@@ -4,8 +4,8 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import io.pekkoraft.tool.demo.SalesLedger.Sale;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class TicketOfficeHttpTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -4,9 +4,9 @@ import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.BufferedReader;
@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Timeout;
  * Tests the key-value demo's watch endpoint, which streams changes of keys to a client. The tests
  * use a real HTTP server and a group of three peers.
  */
-@Slow
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class WatchHttpTest {
   private static final String LARGE = "x".repeat(KeyValue.MAX_PUBLISHED_LENGTH);
 

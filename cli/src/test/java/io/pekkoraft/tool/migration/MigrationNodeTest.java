@@ -7,7 +7,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Futures;
-import io.pekkoraft.Slow;
 import io.pekkoraft.tls.Certificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +16,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow
+@FullTier
 class MigrationNodeTest {
   private static final String CLUSTER = "include \"pekko-raft\"\n";
 
@@ -78,7 +77,6 @@ class MigrationNodeTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "a node of a migration ends instead of joining the cluster of the running application")
   void runningApplication(@TempDir Path directory) throws Exception {

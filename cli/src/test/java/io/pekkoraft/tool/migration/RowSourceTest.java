@@ -3,8 +3,8 @@ package io.pekkoraft.tool.migration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * namespace.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class RowSourceTest implements RowSource, PassRunner.Progress {
   private final List<SourceRow> rows = new ArrayList<>();
   private final List<String> report = new ArrayList<>();

@@ -4,8 +4,8 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests the health checks that the library's reference.conf adds to Pekko Management. */
-@Slow
+@FullTier
 class ManagementTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.ModuleClassPath;
-import io.pekkoraft.Slow;
 import java.util.concurrent.Callable;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests an application that has the cluster module, but not the journal module. */
-@Slow
+@FullTier
 class ClusterModuleTest {
   @Test
   @DisplayName("the include for the journal does not start a cluster without the journal")

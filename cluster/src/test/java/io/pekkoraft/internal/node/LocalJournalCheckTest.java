@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow
+@FullTier
 class LocalJournalCheckTest {
   private static final String AS_DEFAULT =
       "pekko.persistence.journal.plugin = pekko-raft.local-journal\n";

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code ClusterRaft} starts machine groups, which run an application's state machine on nodes that
  * the library chooses.
  */
-@Slow
+@FullTier
 class ClusterRaftInOneJvmTest {
   @TempDir private Path directory;
   private ActorTestKit kit;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PublishingMachine;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.Posted;
 import io.pekkoraft.RaftException.SubscriptionFailed;
-import io.pekkoraft.Slow;
 import io.pekkoraft.Term;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * as it does after a restore. The test deletes a group and creates it again, and then checks the
  * group's subscribers and the actor that was started with {@code spawnWhileLeader}.
  */
-@Slow
+@FullTier
 class MachineGroupNotificationsTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

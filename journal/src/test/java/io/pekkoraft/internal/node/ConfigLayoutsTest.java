@@ -9,9 +9,9 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueType;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.files.IgnoredIncludes;
 import java.io.IOException;
 import java.net.URL;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that the library's configuration includes work with the various ways in which applications
  * load their settings, for example from a named block of a larger file.
  */
-@Slow
+@FullTier
 class ConfigLayoutsTest {
   private static final String SETTINGS =
       """

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.node;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.node.KeptLedger.Get;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * log of {@link KeptLedger}, which contains several commands that 0.3.0 rejected. The other test
  * resumes {@link KeptProjection} from its stored offset.
  */
-@Slow
+@FullTier
 class KeptLogTest {
   /** The state that release 0.3.0 printed after one payment of each kind. */
   private static final List<String> ACKNOWLEDGED =

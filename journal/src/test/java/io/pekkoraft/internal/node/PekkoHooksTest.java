@@ -3,9 +3,9 @@ package io.pekkoraft.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * actors of Pekko. This would happen if a new Pekko release renamed one of these actors. The tests
  * simulate such a release by setting the actor's mailbox to an empty string.
  */
-@Slow
+@FullTier
 class PekkoHooksTest {
   @TempDir Path directory;
   @AutoClose private PersistenceSystems systems;

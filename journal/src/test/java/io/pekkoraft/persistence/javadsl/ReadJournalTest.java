@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.ContextKey;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.ops.adminapi.ReaderLag;
@@ -56,7 +56,7 @@ import scala.jdk.javaapi.FutureConverters;
  * Tests {@link RaftReadJournal} through Pekko's persistence query interfaces. The tests run the
  * library's persistence plugins in one JVM.
  */
-@Slow
+@FullTier
 class ReadJournalTest {
   @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> system;

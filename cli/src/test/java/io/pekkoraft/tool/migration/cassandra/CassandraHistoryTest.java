@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.datastax.oss.driver.api.core.uuid.Uuids;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.Offsets;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Cassandra server. In the test data, "A2" means the event with sequence number 2 that was written
  * by writer A.
  */
+@FullTier
 class CassandraHistoryTest {
   @TempDir private Path directory;
 

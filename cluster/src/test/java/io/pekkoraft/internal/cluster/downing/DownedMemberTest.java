@@ -5,7 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.cluster.downing.rules.RemovalPermit;
 import io.pekkoraft.internal.core.common.pekko.ExclusiveActors;
 import java.time.Duration;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
  * Tests {@link RemovalMailbox}, {@link StopDeadline} and {@link LeaveDeadline} against the real
  * Pekko Cluster, whose internals they use. The rest of the library does not run.
  */
-@Slow
+@FullTier
 class DownedMemberTest {
   private static final EntityTypeKey<Runnable> KEY = EntityTypeKey.create(Runnable.class, "Task");
   private static final Behavior<Runnable> RUNNER =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
 import io.pekkoraft.PeerId;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 /** Tests the HTTP routes for administration ({@code /raft}) on a group of three peers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@FullTier
 class AdminHttpTest {
 
   @AutoClose("shutdownTestKit")

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the monitoring routes on the probes port, which needs no client certificate. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class MonitoringRouteTest {
   private static final long MAX_BODY_BYTES = 1024;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
@@ -53,6 +54,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * harmful, and how a repair handles conflicting changes. The event store is in memory, and the
  * application is configured with Pekko's local snapshot store instead of the library's.
  */
+@FullTier
 class RepairImpactTest {
   private static final String ID = "Cart|1";
 

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.projection.state.TestRows;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * Tests the limit on the memory that a commit to a view may use. Even a small request can exceed
  * the limit if it deletes rows that have many index keys.
  */
+@FullTier
 class CommitRulesTest {
   private static final String NAME = "orders";
   private static final int BATCH_BYTES = 190 << 10;

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests the limit on the memory for the rows that the queries of one view transaction load. */
+@FullTier
 class LoadedRowsTest {
   private static final String NAME = "orders";
   private static final int ROWS = 1000;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Test;
  * may be an outdated follower. The tests keep the follower at an earlier state of the leader's
  * data, and check that outdated rows cause no wrong commit or failure.
  */
+@FullTier
 class LocalReadsTest {
   private static final View<String> VIEW = View.of("texts", String.class);
   private static final ViewIndex<String, String> SHORT =

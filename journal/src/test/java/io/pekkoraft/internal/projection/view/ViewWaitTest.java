@@ -3,6 +3,7 @@ package io.pekkoraft.internal.projection.view;
 import static io.pekkoraft.internal.store.writer.QueueBudget.MAX_WAITING_READERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Test;
  * projection instances that fill the view, and the requests are handled by the production writers
  * of four in-memory event groups.
  */
+@FullTier
 class ViewWaitTest implements TestClient {
   private static final String VIEW = "v";
   private static final String ORDER = "Order|1";

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * for writes. A standby is a copy of the data that follows the cluster's archive, and a promotion
  * turns the standby into a new cluster.
  */
-@Slow
+@FullTier
 class AbandonedPromotionTest extends StandbyFixture {
 
   private void assertRepetitionFails(boolean isForced, String reason) {

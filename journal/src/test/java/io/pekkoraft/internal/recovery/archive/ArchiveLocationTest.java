@@ -2,7 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.TestEvents;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * archive location. For example, its mount may disappear, or the location may be emptied or
  * reverted to an earlier state.
  */
-@Slow
+@FullTier
 class ArchiveLocationTest extends ArchiveFixture {
   ArchiveLocationTest() {
     super(3);

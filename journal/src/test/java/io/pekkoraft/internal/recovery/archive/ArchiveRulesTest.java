@@ -3,9 +3,9 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Slow
+@FullTier
 class ArchiveRulesTest extends ArchiveFixture {
   ArchiveRulesTest() {
     super(1);

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.TestEvents;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * Tests what the archive (the continuous backup) uploads, downloads and deletes over days of
  * virtual time, with the default settings from {@code reference.conf}.
  */
-@Slow
+@FullTier
 class ArchiveScheduleTest extends ArchiveFixture {
   private static final String HOURLY = "archive.interval = 1h\n";
 

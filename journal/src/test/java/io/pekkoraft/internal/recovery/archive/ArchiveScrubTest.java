@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import java.time.Duration;
 import java.util.Comparator;
 import org.junit.jupiter.api.DisplayName;
@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * successfully read back. The scrub is the background check that reads the stored objects again to
  * find such damage.
  */
-@Slow
+@FullTier
 class ArchiveScrubTest extends ArchiveFixture {
   private static final Duration PASS = ModelCluster.SETTINGS.scrubInterval().plusMinutes(10);
 

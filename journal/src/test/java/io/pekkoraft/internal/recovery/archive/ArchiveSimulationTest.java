@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("simulated")
 @FullTier
-@Slow
 class ArchiveSimulationTest {
   static IntStream seeds() {
     return IntStream.rangeClosed(1, Seeds.count(3));

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.clock.ClockReading;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.store.writer.LoggedGroup;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * Tests how the archive handles a wall clock that is wrong or jumps. The cluster has a single node,
  * so there are no other clocks that could overrule the wrong clock.
  */
-@Slow
+@FullTier
 class ArchiveTimeTest extends ArchiveFixture {
   private static final List<Duration> JUMPS =
       Stream.of(

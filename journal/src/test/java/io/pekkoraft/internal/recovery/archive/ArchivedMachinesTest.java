@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * a restore takes from the archive, and when these snapshots expire. In the test names, a "set"
  * consists of the snapshots that were archived together.
  */
+@FullTier
 class ArchivedMachinesTest extends ArchiveFixture {
   private static final List<String> BOTH = List.of("jobs", "locks");
 

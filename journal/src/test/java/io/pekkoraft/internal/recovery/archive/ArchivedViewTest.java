@@ -2,7 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
  * restoring to the offset of each write and to several instants. The test acts as the projection.
  * Its view counts the events by their sequence numbers, and has an index on the count.
  */
-@Slow
+@FullTier
 class ArchivedViewTest {
   private static final String VIEW = "counts";
   private static final String INSTANCE = "a";

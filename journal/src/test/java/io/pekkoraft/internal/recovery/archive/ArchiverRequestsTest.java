@@ -2,6 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import java.io.IOException;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * Tests how the archiver handles requests, such as a request to catch up with the latest writes.
  * The requests arrive between the archiver's steps, which can be in the middle of an upload round.
  */
+@FullTier
 class ArchiverRequestsTest extends ArchiveFixture {
   ArchiverRequestsTest() {
     super(3);

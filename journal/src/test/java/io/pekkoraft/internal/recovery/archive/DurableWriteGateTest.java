@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.recovery.archive.DurableWriteGate.Mark;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * been declared. The final segment is the archive segment up to which the archive contains every
  * acknowledged write of a cluster that was closed for writes.
  */
+@FullTier
 class DurableWriteGateTest {
   private static final PeerId CLOSED = PeerId.of("s1");
   private static final PeerId ABSENT = PeerId.of("s3");

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that a promotion either learns of an erasure or makes the erasure fail, even if the erasing
  * node has missed {@code ctl close} and caches absent names.
  */
-@Slow
+@FullTier
 class ErasureAndPromotionTest extends StandbyFixture {
   private final ErasureRecords records = new ErasureRecords(archive);
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs {@link ErasureSimulation}; use {@code -Dsim.seeds=N} to run more seeds. */
 @Tag("simulated")
-@Slow
+@FullTier
 class ErasureSimulationTest {
   static IntStream seeds() {
     return IntStream.rangeClosed(1, Seeds.count(8));

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a restore fails if it can do only a part of its job, unless that part is excluded. */
-@Slow
+@FullTier
 class IncompleteRestoreTest extends StandbyFixture {
   private Instant before;
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.cluster.placement.node.PlacementFiles;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * Tests a restore that fills several data directories from one process. The tests simulate killing
  * the process between the steps of the restore, and check when the restore can be resumed.
  */
+@FullTier
 class LocalRestoreTest extends StandbyFixture {
   private final SimulatedFiles files = new SimulatedFiles();
   private Supplier<RestoreSource> source = () -> new ArchiveTail(archive);

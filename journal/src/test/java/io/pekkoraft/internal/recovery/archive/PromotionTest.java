@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * new cluster. The tests cover when a promotion is allowed, up to which point of the archive it
  * includes the writes, and which data directories bootstrap the new cluster.
  */
-@Slow
+@FullTier
 class PromotionTest extends StandbyFixture {
 
   @Test

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.TestEvents;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * Tests how a standby (a copy of a cluster's data that follows the cluster's archive) stays up to
  * date despite faults of the archive and of its own disks.
  */
-@Slow
+@FullTier
 class StandbyTest extends StandbyFixture {
 
   /** The archive lacks the writes, and has no base backup after them yet. */

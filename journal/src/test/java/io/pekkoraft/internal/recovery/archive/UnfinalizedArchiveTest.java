@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
 import io.pekkoraft.internal.store.schema.EntityCopy;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * Tests the erasure records in an archive whose format version 0.4.0 can still read. That version
  * ignores the records, so its replicas would differ from replicas that repeat the erasures.
  */
-@Slow
+@FullTier
 class UnfinalizedArchiveTest extends StandbyFixture {
   UnfinalizedArchiveTest() {
     cluster.format = FormatVersions.OF_0_5_0 - 1;

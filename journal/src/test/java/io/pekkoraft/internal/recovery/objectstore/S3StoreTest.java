@@ -11,7 +11,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.TestEvents;
@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the HTTP requests that {@link S3Store} sends, against a stub server. The tests of the
  * archive use a real S3 server.
  */
-@Slow
+@FullTier
 class S3StoreTest {
   private final List<Boolean> checksums = new CopyOnWriteArrayList<>();
   private final Map<String, byte[]> objects = new ConcurrentHashMap<>();

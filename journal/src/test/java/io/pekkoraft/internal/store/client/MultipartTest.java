@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.client;
 import static io.pekkoraft.internal.store.TestEvents.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
@@ -17,6 +18,7 @@ import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class MultipartTest {
   private static final int PART = MultipartCall.PART_BYTES;
   private final ManualHost host = new ManualHost();

@@ -3,10 +3,10 @@ package io.pekkoraft.internal.store.plugin;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Repairs;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * events have disappeared from the store must not change anything until it has recovered. The holes
  * that Pekko allows, for example after a rejected event, must not stop an actor from writing.
  */
-@Slow
+@FullTier
 class HolesTest {
   @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> system;

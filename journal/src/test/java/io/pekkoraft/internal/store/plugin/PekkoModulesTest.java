@@ -10,7 +10,6 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * reliable delivery, remembered entities in Cluster Sharding, and Replicated Event Sourcing.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class PekkoModulesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String SETTINGS =
@@ -162,7 +161,6 @@ class PekkoModulesTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "a producer stops instead of repeating a write, and its successor delivers the message")
   void longOutage() {
@@ -204,7 +202,6 @@ class PekkoModulesTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("remembered entities start without a message after a restart of the cluster")
   void rememberedEntities() throws Exception {
     var key = EntityTypeKey.create(String.class, "Remembered");

@@ -6,6 +6,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
@@ -61,6 +62,7 @@ import scala.Option;
  * slow serializer, and non-default Pekko settings.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class PluginSettingsTest {
   private static final String SETTINGS =
       """

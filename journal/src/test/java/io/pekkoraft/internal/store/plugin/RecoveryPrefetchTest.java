@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest;
@@ -54,7 +53,6 @@ import scala.jdk.javaapi.CollectionConverters;
  * event store that records the requests it receives.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
 class RecoveryPrefetchTest implements TestClient {
   private final InMemoryEventGroup store =
       new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Effect;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.Repairs;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
  * separately, in the build in the directory {@code tck}.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class ReplicatedPersistenceTest {
   @AutoClose private PersistenceSystems systems;
   private ActorSystem<Void> system;

@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.store.TestEvents.event;
 import static io.pekkoraft.internal.store.TestEvents.idInGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRequest;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * replies to watches are correct. A watch is the long poll with which a node waits for new writes
  * in an event group.
  */
+@FullTier
 class LiveQueriesTest {
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
   private static final Feed LOWER_SLICES = new Feed(Kind.EVENTS_BY_TYPE, "A", 0, 511);

@@ -6,8 +6,8 @@ import static io.pekkoraft.internal.store.TestEvents.failureOf;
 import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Slow
+@FullTier
 class NodeReadersTest {
   private static final int BUDGET = 1 << 20;
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.ClockReading;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Slow
+@FullTier
 class NodeStoreTest {
   private static final GroupId GROUP = GroupId.of(7);
   private static final Instant DELETED = Instant.parse("2026-01-01T00:00:00Z");

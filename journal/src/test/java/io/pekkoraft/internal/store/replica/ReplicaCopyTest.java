@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.ClockReading;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * corrupt files. The tests work directly on the disks of three nodes, without Raft and without a
  * network.
  */
+@FullTier
 class ReplicaCopyTest {
   private static final PeerId PEER = PeerId.of("p");
   private static final GroupId GROUP = GroupId.of(7);
@@ -566,7 +567,6 @@ class ReplicaCopyTest {
 
   /** These take too long to be run for each mutant. */
   @Nested
-  @Slow
   class Heavy {
     @Test
     @DisplayName("a copy of RocksDB's files, and the batches after them, equal the source")

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.store.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.internal.store.writer.FencingScenarios;
 import io.pekkoraft.testkit.SimulatedStore;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class StoreSimulationTest {
   @Test
   @DisplayName(

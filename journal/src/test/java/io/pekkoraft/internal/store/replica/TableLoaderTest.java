@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.BitFlips;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests how {@link TableLoader} bulk-loads keys into RocksDB table files during a restore. The
  * groups g0 and g1 have two replicas each, and a table file is full after two keys.
  */
+@FullTier
 class TableLoaderTest {
   @TempDir Path directory;
   private LocalFiles files;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.store.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.rocksdb.EmptyRanges.Age;
 import io.pekkoraft.internal.store.rocksdb.EmptyRanges.Span;
 import java.nio.ByteBuffer;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The tests scan a model of a database that never removes a tombstone, and count the tombstones
  * that the scans step over.
  */
-@Slow
+@FullTier
 class EmptyRangesTest {
   private static final int KEYS = 6_000;
 

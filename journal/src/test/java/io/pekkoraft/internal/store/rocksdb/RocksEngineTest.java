@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ChildJvm;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.store.BitFlips;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Slow
+@FullTier
 class RocksEngineTest extends StorageEngineContract {
   private static final int MIB = 1 << 20;
 

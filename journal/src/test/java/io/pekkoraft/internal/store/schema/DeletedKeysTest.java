@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.schema;
 import static io.pekkoraft.internal.store.rocksdb.StorageEngine.KeySpace.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * RocksDB database with many deleted keys. RocksDB keeps deleted keys until a compaction, so a scan
  * has to step over them.
  */
+@FullTier
 class DeletedKeysTest {
   private static final long DELETED = 500_000;
 

@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventPage;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@FullTier
 class MissingDataTest {
   private static final String ID = "A|1";
   private static final Keys KEYS = new Keys(ID);

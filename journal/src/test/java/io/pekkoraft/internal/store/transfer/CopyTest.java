@@ -3,8 +3,8 @@ package io.pekkoraft.internal.store.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.ClockReading;
 import io.pekkoraft.internal.store.replica.BatchPosition;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a replica is copied from one node to another, on simulated disks and without Raft. */
-@Slow
+@FullTier
 class CopyTest {
   private static final int TABLES = 6;
   private static final int TABLE_BYTES = 300 << 10;

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests how a replica is copied from one node to another with real RocksDB files. {@link CopyTest}
  * covers the other cases on simulated disks.
  */
+@FullTier
 class RocksCopyTest {
   private static final int TABLE_BYTES = 1200 << 10;
 

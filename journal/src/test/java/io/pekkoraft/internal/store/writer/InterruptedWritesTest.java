@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.store.TestEvents.snapshot;
 import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventPage;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * any of its batches. A backup or a copy of a replica also contains the data as of some batch, so
  * the test covers backups and copies too.
  */
+@FullTier
 class InterruptedWritesTest {
   private static final String ID = "A|1";
   private static final List<Feed> FEEDS =

@@ -8,6 +8,7 @@ import static io.pekkoraft.internal.store.TestEvents.replay;
 import static io.pekkoraft.internal.store.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.node.Node;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class WritesComeFirstTest {
   private final ScriptedGroup group = new ScriptedGroup();
   private final ScriptedGroup.Node one = group.new Node();

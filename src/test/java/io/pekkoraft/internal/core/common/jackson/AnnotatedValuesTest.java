@@ -3,8 +3,8 @@ package io.pekkoraft.internal.core.common.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.TimerChange;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * Sends values of {@linkplain AnnotatedValues generated types} along each path on which the library
  * stores the application's values. {@code -Dvalues.seed} and {@code -Dvalues.count} select others.
  */
-@Slow
+@FullTier
 class AnnotatedValuesTest extends WithAnnotatedValues {
   private static final int JACKSON_CBOR = 33;
 

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.core.raft.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
@@ -54,7 +54,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class PeerPersistenceTest {
   private static final AtomicInteger PERSISTENCE_COUNTER = new AtomicInteger();
   private static final PeerId P2 = PeerId.of("p2");

@@ -12,6 +12,7 @@ import static io.pekkoraft.internal.core.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -220,6 +221,7 @@ class EveryMessageTest {
   }
 
   @ParameterizedTest
+  @FullTier
   @MethodSource("roles")
   @DisplayName("each message has a handler in each role")
   void hasAHandler(RaftStatus.Role role) {

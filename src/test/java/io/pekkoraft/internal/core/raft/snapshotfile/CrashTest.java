@@ -8,6 +8,7 @@ import static io.pekkoraft.internal.core.raft.snapshotfile.SnapshotFiles.receive
 import static io.pekkoraft.internal.core.raft.snapshotfile.SnapshotFiles.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@FullTier
 class CrashTest {
   private static final byte[] OLD_CONTENT = content(300);
   private static final byte[] NEW_CONTENT = content(150_000);

@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.core.raft.rules.snapshot.SampleSnapshots.CON
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullTier
 class LargeContentTest {
   private static final int MIB = 1024 * 1024;
   private static final int LONG_COUNT = 48 * (MIB / Long.BYTES);

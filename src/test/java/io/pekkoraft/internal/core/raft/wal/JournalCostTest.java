@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.raft.wal.ModelDisk.Defect;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * copies, depend on the events that are still needed rather than on all events ever written. The
  * log runs on a {@link ModelDisk}.
  */
+@FullTier
 class JournalCostTest {
   private static final int EVENTS_PER_SEGMENT = 16;
   private static final int LARGE = SMALL_SEGMENT_BYTES / EVENTS_PER_SEGMENT - 100;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.raft.wal.ModelDisk.Defect;
 import io.pekkoraft.testkit.Watchdog;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * operations during recovery.
  */
 @Tag("simulated")
-@Slow
+@FullTier
 public class JournalCrashTest {
   private static final int SEEDS = Seeds.count(10);
   private static final int FAULTS_PER_SEED = 100;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks that a group syncs the disk before it acknowledges a command, using Linux's count of disk
  * syncs.
  */
+@FullTier
 class SyncedAcknowledgementTest {
   private static final Path DISK_STATS = Path.of("/proc/diskstats");
 

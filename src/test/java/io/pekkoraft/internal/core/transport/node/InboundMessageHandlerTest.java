@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.SumMachine.Add;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.TestInstance;
 
 /** Tests how a node validates and delivers the messages that other nodes send it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class InboundMessageHandlerTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Command;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage.Propose;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Use {@code -Dvalues.seed} to generate different types, and {@code -Dvalues.types} to set the
  * number of types.
  */
-@Slow
+@FullTier
 class GeneratedValuesTest {
   private static final long SEED = Long.getLong("values.seed", 1);
   private static final int TYPES = Integer.getInteger("values.types", 120);

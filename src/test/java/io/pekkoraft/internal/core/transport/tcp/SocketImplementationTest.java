@@ -12,7 +12,6 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.IsolatedClassPath;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -36,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * selected Netty modules. The Maven build copies the modules of Netty 4.2 to {@code target} for
  * this purpose.
  */
-@Slow
+@FullTier
 class SocketImplementationTest {
   @ParameterizedTest(name = "of 4.1: {0}; of 4.2: {1}")
   @DisplayName("without an epoll module that matches Netty, the sockets of the JDK are used")
@@ -71,7 +70,6 @@ class SocketImplementationTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("two nodes commit a command on Netty 4.2")
   void commitsOnNetty42() throws Exception {
     assertThat(run(CommitCommand.class, "none", ".*")).startsWith("4.2.");

@@ -10,7 +10,6 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.transport.PeerLocator;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.core.transport.tcp.TcpSettings;
@@ -50,7 +49,7 @@ import scala.Option;
  * TLS in Pekko's Artery remoting.
  */
 @FourEventLoops
-@Slow
+@FullTier
 class NodeTlsTest {
   private static final String ALL_INTERFACES = "\npekko.remote.artery.bind.hostname = 0.0.0.0\n";
   private static final String KEY_STORE = "pekko.remote.artery.ssl.config-ssl-engine.";
@@ -95,7 +94,6 @@ class NodeTlsTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("Artery's verification of host names applies")
   void verifiesHostNames() throws Exception {
     var node = start(keyStore("n1") + KEY_STORE + "hostname-verification = on");
@@ -104,7 +102,6 @@ class NodeTlsTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("with Pekko's rotating keys, a node of another cluster is refused")
   void usesRotatingKeysOfArtery() throws Exception {
     var node = start(rotatingKeys());
@@ -117,7 +114,6 @@ class NodeTlsTest {
   }
 
   @ParameterizedTest
-  @FullTier
   @ValueSource(booleans = {true, false})
   @DisplayName("a provider from a Setup can refuse sessions, as the server and as the client")
   void obeysProviderFromSetup(boolean asServer) throws Exception {
@@ -147,7 +143,6 @@ class NodeTlsTest {
   }
 
   @ParameterizedTest
-  @FullTier
   @DisplayName("the keys that cert-manager issues work, under an intermediate authority")
   @CsvSource({
     "genrsa -traditional, BEGIN RSA PRIVATE",
@@ -176,7 +171,6 @@ class NodeTlsTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("a running node moves to a new authority, and then refuses the old one")
   void rotatesAuthority(@TempDir Path root) throws Exception {
     var before =

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.cluster.placement.cluster;
 
 import static io.pekkoraft.Futures.awaitUntil;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LocalCluster;
-import io.pekkoraft.Slow;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.pekko.cluster.Cluster;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow
+@FullTier
 class GossipAcceleratorTest {
   @Test
   @DisplayName("a change of the membership reaches all nodes without Pekko's periodic gossip")

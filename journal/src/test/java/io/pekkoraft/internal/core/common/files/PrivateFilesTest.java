@@ -4,9 +4,9 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * archive. The tests start with directories or files that all users may read, as they might be
  * after an operator has created or copied them.
  */
-@Slow
+@FullTier
 class PrivateFilesTest {
   @TempDir Path root;
 

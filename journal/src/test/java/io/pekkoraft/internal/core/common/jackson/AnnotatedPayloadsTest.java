@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.core.common.jackson;
 
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -8,7 +8,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Sends values of generated types along the paths on which the journal stores them. */
-@Slow
+@FullTier
 class AnnotatedPayloadsTest extends WithAnnotatedValues {
   @Test
   @DisplayName("an event, a snapshot or a durable state is recovered as it was, or is refused")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.transport.PeerLocator;
 import io.pekkoraft.internal.core.transport.liveness.NodeEvent;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the largest reply of a {@link CheckpointService} fits into any frame. */
+@FullTier
 class BulkRepliesTest {
   @Test
   @DisplayName("bulk data and its errors reach the caller, also in the smallest frames")

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.plugin.query;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * Tests the pages that {@link EventSearch} returns for a range of time, on three in-memory event
  * groups.
  */
+@FullTier
 class EventSearchTest {
   /** The clock of the store begins at 1 ms. */
   private static final Instant START = Instant.ofEpochMilli(TestEvents.START_MICROS / 1000 + 1);

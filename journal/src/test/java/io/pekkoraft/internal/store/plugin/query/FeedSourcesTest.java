@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests the streams that {@link FeedSources} creates for persistence queries, and how they resume
  * from an offset. By default, the event store consists of 16 in-memory event groups.
  */
+@FullTier
 class FeedSourcesTest {
   private static final Feed EVENTS = new Feed(Kind.EVENTS_BY_TYPE, "A");
 

@@ -10,6 +10,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class StateCheckTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

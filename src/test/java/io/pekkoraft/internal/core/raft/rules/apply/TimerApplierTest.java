@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.CommandContext;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.CommandFailed;
-import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
@@ -316,7 +316,7 @@ class TimerApplierTest {
   }
 
   @Test
-  @Slow
+  @FullTier
   @DisplayName("at the limit of timers, a new one is refused, but a pending one can be restarted")
   void tooManyTimers() {
     givenTimers(table(TimerChanges.MAX_TIMERS, Bytes.EMPTY));

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.rules.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * Checks the rules of membership changes exhaustively, for all configurations of three to five
  * peers.
  */
+@FullTier
 class EveryConfigurationTest {
   // Each configuration and each change is encoded as a number with one digit for each peer.
 
