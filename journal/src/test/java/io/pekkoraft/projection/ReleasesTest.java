@@ -147,8 +147,7 @@ class ReleasesTest extends ProjectionFixture {
             ++orders, 0, "w", await(store.encode("order")), "", Optional.empty(), Set.of());
     var appends =
         IntStream.range(0, CUSTOMERS)
-            .mapToObj(it ->
-                store.ask(new Append(name + "|" + it, orders - 1, List.of(event), List.of())));
+            .mapToObj(it -> store.ask(new Append(name + "|" + it, orders - 1, List.of(event))));
     await(CompletionStages.all(appends.toList()));
   }
 

@@ -11,6 +11,7 @@ import kafka.server.KafkaConfig;
 import kafka.server.KafkaRaftServer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -76,6 +77,12 @@ final class Broker implements AutoCloseable {
 
   void deleteTopic(String topic) throws Exception {
     admin.deleteTopics(List.of(topic)).all().get();
+  }
+
+  /** Deletes the first partition's records before an offset, as retention does. */
+  void deleteBefore(String topic, long offset) throws Exception {
+    var records = Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(offset));
+    admin.deleteRecords(records).all().get();
   }
 
   /** Commits an offset of the first partition, as a former consumer of the group might have. */

@@ -2,6 +2,7 @@ package io.pekkoraft.kafka;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -248,6 +250,29 @@ class KafkaSourceTest {
 
     awaitFailure(topic.name, "re-created");
     assertTrue(status(topic.name).isIncomplete());
+    instance.tell(ProjectionBehavior.stopMessage());
+  }
+
+  @Test
+  @DisplayName("a view that has lost records to retention cannot be read until that is accepted")
+  void retention() throws Exception {
+    var topic = new Topic("expired", Protocol.EAGER);
+    var view = View.of(topic.name, Long.class);
+    var instance = spawnCounter(topic.name, topic.provider());
+    topic.append();
+    awaitUntil(() -> row(view, "count") == topic.written * PARTITIONS);
+    instance.tell(ProjectionBehavior.stopMessage());
+    awaitUntil(() -> status(topic.name).state() == ProjectionStatus.State.STOPPED);
+
+    topic.append();
+    broker.deleteBefore(topic.name, 42); // Two transactions of 20 records and a marker.
+    instance = spawnCounter(topic.name, topic.provider());
+
+    awaitUntil(() -> status(topic.name).isIncomplete());
+    assertThrows(CompletionException.class, () -> row(view, "count"));
+    RaftStore.get(system).projections().acceptGap(topic.name).toCompletableFuture().get();
+    topic.append();
+    awaitUntil(() -> row(view, "count") == topic.written * PARTITIONS - 20);
     instance.tell(ProjectionBehavior.stopMessage());
   }
 

@@ -242,7 +242,8 @@ final class ArchiveCommands {
         names = "--force",
         description =
             "Restores the entity even if that brings back payloads that have since been replaced,"
-                + " or if projections receive its events twice, or only some of them.")
+                + " or if projections receive its events twice, or only some of them. The views"
+                + " concerned can't be read until you rebuild them or accept their gaps.")
     private boolean forces;
 
     @Option(
@@ -284,14 +285,15 @@ final class ArchiveCommands {
               ctl.println(
                   String.format(
                       Locale.ROOT,
-                      "Entity %s was restored with %s%s%s.%s",
+                      "Entity %s was restored with %s%s%s.%s%s",
                       name(),
                       BackupCommand.count(result.events(), "event"),
                       result.snapshot() ? " and a snapshot" : "",
                       result.state() ? " and its state" : "",
                       result.shift() == 0
                           ? ""
-                          : " Its sequence numbers were increased by " + result.shift() + ".")));
+                          : " Its sequence numbers were increased by " + result.shift() + ".",
+                      result.warning().map(it -> " " + it).orElse(""))));
     }
   }
 }

@@ -236,9 +236,7 @@ final class RepairCommands {
     }
   }
 
-  @Command(
-      name = "drop-snapshots",
-      description = "Deletes snapshots of an entity, by default all. Stop its actor first.")
+  @Command(name = "drop-snapshots", description = "Deletes snapshots of an entity, by default all.")
   static final class DropSnapshots extends DeletingOfId {
     @Option(
         names = "--from",
@@ -336,8 +334,7 @@ final class RepairCommands {
       name = "replace-event",
       description = {
         "Replaces the payload of an event, and deletes the snapshots that include it.",
-        "The event keeps its sequence number, offset, timestamp and tags. Stop the entity's actor"
-            + " first."
+        "The event keeps its sequence number, offset, timestamp and tags."
       })
   static final class ReplaceEvent extends Repair {
     private static final int STRING_SERIALIZER = 20;

@@ -58,6 +58,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.persistence.query.Offset;
@@ -75,6 +76,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -233,6 +236,27 @@ class RepairCommandsTest {
 
     assertThat(recover("lamp:1")).isEqualTo("abc");
     assertThat(inventory("lamp:1").snapshotsIn(0, 9)).containsExactly(1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"replace", "drop"})
+  @DisplayName(
+      "a running actor cannot persist an event that follows from its state before a repair")
+  void runningActor(String repair) throws Exception {
+    var id = "running-" + repair;
+    append(id, "a", "b");
+    snapshot(id, 2, "wrong");
+    var actor = Notebook.spawn(system, id);
+    assertThat(await(Notebook.write(system, actor, "c"))).isEqualTo("wrongc");
+    var command = repair.equals("drop") ? "drop-snapshots " + id : replace(id, 1, "\"a\"", "\"x\"");
+    ctl(command + " --yes").exits(0);
+
+    var probe = TestProbe.<String>create(system);
+    actor.tell(new Notebook.Write(List.of("stale"), probe.ref()));
+    probe.expectTerminated(actor, Notebook.TIMEOUT);
+
+    assertThat(await(Notebook.write(system, id, "d")))
+        .isEqualTo(repair.equals("drop") ? "abcd" : "xbcd");
   }
 
   @Test

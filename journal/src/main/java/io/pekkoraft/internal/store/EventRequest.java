@@ -319,8 +319,9 @@ public sealed interface EventRequest<R> {
       String persistenceId,
       long expectedSequenceNr,
       List<EventRecord> events,
-      List<Long> importedOffsets)
-      implements Insertion {
+      List<Long> importedOffsets,
+      long repairedAt)
+      implements Insertion, Fenced<Done> {
     /**
      * The value of {@code expectedSequenceNr} that accepts any highest sequence number below that
      * of the first event. A migration uses this value.
@@ -328,12 +329,12 @@ public sealed interface EventRequest<R> {
     public static final long ANY = -1;
 
     public Append(String persistenceId, long expectedSequenceNr, List<EventRecord> events) {
-      this(persistenceId, expectedSequenceNr, events, List.of());
+      this(persistenceId, expectedSequenceNr, events, List.of(), UNFENCED);
     }
 
     public static Append imported(
         String persistenceId, List<EventRecord> events, List<Long> offsets) {
-      return new Append(persistenceId, ANY, events, offsets);
+      return new Append(persistenceId, ANY, events, offsets, UNFENCED);
     }
 
     /**

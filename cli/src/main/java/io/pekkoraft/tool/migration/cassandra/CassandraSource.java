@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -29,6 +30,10 @@ import java.util.function.Consumer;
  */
 public final class CassandraSource implements RowSource {
   private static final String UNREADABLE = "These rows are damaged. Repair or delete them.";
+  private static final String NO_SNAPSHOTS =
+      "Events were deleted, for example those of this id, but Cassandra has no snapshots."
+          + " Snapshots in another store are not copied, so move them into the table first. If the"
+          + " application takes no snapshots, pass --table snapshots= to confirm that.";
 
   /**
    * The value that replaces the sequence number in the sort key of a row of the plugin's metadata
@@ -174,6 +179,8 @@ public final class CassandraSource implements RowSource {
   private void joinHistories(
       DiskTables.Table byEntity, SourceFindings findings, CassandraTimeline timeline) {
     var history = new CassandraHistory("", decisions, findings, timeline);
+    var withDeletion = Optional.<String>empty();
+    var hasSnapshots = false;
     for (var entries = byEntity.entries().iterator(); entries.hasNext(); ) {
       var entry = entries.next();
       var key = entry.key();
@@ -187,11 +194,20 @@ public final class CassandraSource implements RowSource {
         history.add(new CassandraHistory.Stored(time, value.event(), value.flag()));
       } else if (DiskTables.numberOf(key, 0) == DELETION) {
         history.deletedTo(DiskTables.numberOf(key, 1));
+        if (DiskTables.numberOf(key, 1) > 0) {
+          withDeletion = Optional.of(history.id());
+        }
       } else {
         history.snapshotAt(DiskTables.numberOf(key, 1));
+        hasSnapshots = true;
       }
     }
     history.end();
+    // The application probably uses another snapshot store, without which its entities would
+    // recover wrong states.
+    if (!hasSnapshots && !tables.takesNoSnapshots()) {
+      withDeletion.ifPresent(id -> findings.obstacle(NO_SNAPSHOTS, id));
+    }
   }
 
   @Override

@@ -81,6 +81,7 @@ public final class CassandraTables implements AutoCloseable {
   private final CqlSession session;
   private final int pageSize;
   private final Map<Table, String> names = new EnumMap<>(Table.class);
+  private final boolean takesNoSnapshots;
 
   /**
    * Connects to Cassandra and locates the tables.
@@ -97,6 +98,7 @@ public final class CassandraTables implements AutoCloseable {
       Config settings, Consistency consistency, String keyspace, Map<Table, String> renamed) {
     var driver = driverSettings(settings, consistency);
     pageSize = driver.getInt(PAGE_SIZE);
+    takesNoSnapshots = "".equals(renamed.get(Table.SNAPSHOTS));
     session =
         CqlSession.builder()
             .withConfigLoader(new DefaultDriverConfigLoader(() -> driver, false))
@@ -160,6 +162,11 @@ public final class CassandraTables implements AutoCloseable {
               similar,
               table));
     }
+  }
+
+  /** Returns true if the operator has declared that the application takes no snapshots. */
+  boolean takesNoSnapshots() {
+    return takesNoSnapshots;
   }
 
   String identity() {

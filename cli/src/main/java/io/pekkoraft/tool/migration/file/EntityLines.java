@@ -176,14 +176,15 @@ final class EntityLines {
             + history.reached
             + ". A history must be complete and in order. Declare deleted events by `deletedTo`,"
             + " and unused numbers by `skipped`.");
+    var isAdded = line.origin().isEmpty() && line.offset() == 0;
     var event =
         new EventRecord(
             line.sequenceNr(),
             millis(line.timestamp()),
             line.writer(),
-            payloadOf(line.payload()),
+            payloadOf(line.payload(), isAdded),
             line.adapterManifest(),
-            line.metadata().map(this::payloadOf),
+            line.metadata().map(it -> payloadOf(it, isAdded)),
             Set.copyOf(line.tags()));
     offsets.add(new SourceRow(id, new EntityItem.Event(event), line.offset()), history.exportedId);
     var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream()).toList();
@@ -226,7 +227,8 @@ final class EntityLines {
         "A state needs a revision from 1, at most one tag, and a payload unless it is deleted.");
     var tag = String.join("", line.tags());
     var time = millis(line.timestamp());
-    var payload = line.payload().map(this::payloadOf);
+    var isAdded = line.origin().isEmpty() && line.offset() == 0;
+    var payload = line.payload().map(it -> payloadOf(it, isAdded));
     EntityItem state =
         line.deleted()
             ? new EntityItem.DeletedState(line.revision(), time, tag)
@@ -257,7 +259,11 @@ final class EntityLines {
   }
 
   private Payload payloadOf(ExportLine.Value value) {
-    return LinePayloads.of(value, /* isExported= */ header.offset() != 0);
+    return payloadOf(value, /* isAdded= */ false);
+  }
+
+  private Payload payloadOf(ExportLine.Value value, boolean isAdded) {
+    return LinePayloads.of(value, /* isExported= */ header.offset() != 0 && !isAdded);
   }
 
   private static String qualified(String namespace, String id) {

@@ -142,7 +142,8 @@ public final class ExportSource implements RowSource {
       case ExportLine.Snapshot snapshot -> entities.add(snapshot);
       case ExportLine.State state -> entities.add(state);
       case ExportLine.Projection it -> {
-        var earlier = projections.put(it.projection(), new ProjectionLines(it, number, scan));
+        var lines = new ProjectionLines(it, number, /* isExported= */ header.offset() != 0, scan);
+        var earlier = projections.put(it.projection(), lines);
         CopyFailures.require(earlier == null, "An earlier projection has the same name.");
       }
       case ExportLine.Offset offset -> projection(offset.projection()).add(offset);

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.store.client.PayloadJson;
 import io.pekkoraft.tool.migration.CopyFailures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Optional;
 
 /**
  * Determines the bytes to store for a payload in an export file (see {@link ExportLine}). A line of
@@ -22,24 +23,21 @@ import java.io.UncheckedIOException;
  *
  * <p>To edit a payload, the user changes the JSON and renames {@code base64} to {@code original},
  * from which the unchanged values are then taken (see {@link JsonEdit}). JSON without these bytes
- * is rejected if it has a number that may have been rounded. If {@code json} differs from {@code
- * base64}, using either could silently ignore an edit, so the line is rejected too.
+ * is rejected if it has a number, because a rounded number can look like any other. If {@code json}
+ * differs from {@code base64}, using either could silently ignore an edit, so the line is rejected
+ * too.
  */
 final class LinePayloads {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
 
   private LinePayloads() {}
 
-  static Payload of(ExportLine.Value value) {
-    return of(value, /* isExported= */ true);
-  }
-
   /**
    * Returns the payload to store.
    *
-   * @param isExported false if the file was converted from another journal. Such a file has no
-   *     {@code original} bytes, so its fractions are taken as they are: every computed double looks
-   *     rounded
+   * @param isExported false if the user has added the line, or converted the file from another
+   *     journal. Such a payload has no {@code original} bytes, so only a number from 2^53 on that
+   *     looks rounded is rejected
    */
   static Payload of(ExportLine.Value value, boolean isExported) {
     var json = value.json().filter(it -> !it.isNull());
@@ -93,8 +91,7 @@ final class LinePayloads {
       CopyFailures.require(
           !stored.isMissingNode(),
           "The `original` of a payload can't be read with its serializer.");
-    } else if (JsonEdit.firstPossiblyRounded(json, /* checksFractions= */ isExported).orElse(null)
-        instanceof JsonNode number) {
+    } else if (firstUnverifiable(json, isExported).orElse(null) instanceof JsonNode number) {
       throw new IllegalStateException(
           "The number "
               + number.asText()
@@ -103,6 +100,10 @@ final class LinePayloads {
               + " bytes in `base64`.");
     }
     return format.writeValueAsBytes(JsonEdit.apply(stored, json, /* isBinary= */ format == CBOR));
+  }
+
+  private static Optional<JsonNode> firstUnverifiable(JsonNode json, boolean isExported) {
+    return isExported ? JsonEdit.numbersIn(json).findFirst() : JsonEdit.firstPossiblyRounded(json);
   }
 
   private static boolean isShownBy(ExportLine.Value value, byte[] bytes, JsonNode json)

@@ -52,6 +52,7 @@ final class ProjectionLines {
 
   private final ExportLine.Projection line;
   private final long number;
+  private final boolean isExported;
   private final Map<Map.Entry<String, Boolean>, StoredOffset> offsets = new HashMap<>();
   private final List<SkipRecord> skips = new ArrayList<>();
   private final Map<String, KeyType> keyTypes = new HashMap<>();
@@ -65,10 +66,11 @@ final class ProjectionLines {
    *
    * @param number the line number of that line in the file
    */
-  ProjectionLines(ExportLine.Projection line, long number, ScanContext scan) {
+  ProjectionLines(ExportLine.Projection line, long number, boolean isExported, ScanContext scan) {
     CopyFailures.require(!line.projection().isEmpty(), "The line needs a `projection`.");
     this.line = line;
     this.number = number;
+    this.isExported = isExported;
     this.rows = scan.table("rows-" + number);
     this.instances = line.instances().stream().map(ProjectionLines::instanceOf).toList();
     for (var table : tables()) {
@@ -102,7 +104,7 @@ final class ProjectionLines {
   void add(ExportLine.Offset offset) {
     var stored =
         StoredOffset.initial(offset.key(), offset.partition())
-            .next(0, offset.payload().map(LinePayloads::of));
+            .next(0, offset.payload().map(it -> LinePayloads.of(it, isExported)));
     var earlier = offsets.put(Map.entry(offset.key(), offset.partition()), stored);
     CopyFailures.require(earlier == null, "An earlier offset of the projection has the same key.");
   }
@@ -119,7 +121,7 @@ final class ProjectionLines {
   void add(ExportLine.Row row) {
     var key = DiskTables.key(storedKeyOf(row));
     CopyFailures.require(rows.get(key).isEmpty(), "An earlier row of the view has the same key.");
-    var payload = LinePayloads.of(row.payload());
+    var payload = LinePayloads.of(row.payload(), isExported);
     var indexKeys = row.origin().flatMap(it -> it.indexKeysOf(payload));
     if (row.indexKeys().isPresent() && !LinePayloads.isEdited(row.payload())) {
       indexKeys = Optional.of(row.indexKeys().get().stream().map(Bytes::wrap).toList());

@@ -225,7 +225,7 @@ public final class JdbcTables {
    * wrong states.
    */
   private void requireSnapshotsOfDeletedEvents(SourceFindings findings) {
-    if (!names.containsKey("snapshot")
+    if (!"".equals(names.get("snapshot"))
         && !(parts.containsKey(Part.SNAPSHOTS) && hasRows(parts.get(Part.SNAPSHOTS)))) {
       database
           .query(

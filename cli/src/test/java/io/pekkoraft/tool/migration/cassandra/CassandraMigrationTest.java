@@ -272,6 +272,20 @@ class CassandraMigrationTest {
 
   @Test
   @DisplayName(
+      "deleted events without any snapshot suggest another snapshot store, and are refused")
+  void snapshotsElsewhere() throws Exception {
+    run(old, "cart", writing("1", "2", "3"));
+    run(old, "cart", actor -> actor.deleteMessages(2));
+
+    assertThat(migrate("--tag-only=drop").exits(1).err())
+        .contains("no snapshots", "--table snapshots=", "  cart", "Nothing was changed");
+    migrate("--tag-only=drop", "--table=snapshots=" + keyspace + "_snapshot.snapshots").exits(1);
+    assertThat(migrate("--tag-only=drop", "--table=snapshots=").exits(0).out())
+        .contains("events: 1, snapshots: 0");
+  }
+
+  @Test
+  @DisplayName(
       "tables from before Akka's plugin 1.0 are read, under any name and without unused ones")
   void oldTables() throws Exception {
     cql(

@@ -259,9 +259,13 @@ class EditedExportTest {
         "-9007199254740992",
         "1e+19",
         "0.12345678901234568",
-        "1234567.891234568"
+        "1234567.891234568",
+        "0.1",
+        "7.9",
+        "5"
       })
-  @DisplayName("without the original bytes, a number that may have been rounded is rejected")
+  @DisplayName(
+      "without the original bytes, every number is rejected, because rounding may not show")
   void roundedNumber(String number) throws IOException {
     edit("whole", 4, "{\"ids\":[" + number + "]}").remove("original");
 
@@ -271,11 +275,23 @@ class EditedExportTest {
 
   @ParameterizedTest
   @ValueSource(strings = {DEPOSIT, "[1798761600000123,9007199254740991,0.1,-2.50,0]"})
-  @DisplayName(
-      "without the original bytes, numbers that no rounding produces are stored as written")
+  @DisplayName("in a file from another journal, numbers that do not look rounded are stored as is")
   void unroundedNumbers(String json) throws IOException {
-    edit("whole", 4, json).remove("original");
+    lines.subList(1, lines.size() - 1).clear();
+    lines.getFirst().remove(List.of("offset", "next"));
+    var event = ExportFile.JSON.createObjectNode().put("type", "event").put("id", "whole");
+    var payload = event.put("sequenceNr", 1).put("timestamp", 5).putObject("payload");
+    payload.put("serializerId", 31).set("json", ExportFile.JSON.readTree(json));
+    lines.add(1, event);
 
-    assertThat(storedBytes(4)).asString(UTF_8).isEqualTo(json);
+    assertThat(storedBytes(1)).asString(UTF_8).isEqualTo(json);
+  }
+
+  @Test
+  @DisplayName("a payload without numbers needs no original bytes")
+  void noNumbers() throws IOException {
+    edit("whole", 4, "[\"1.50\",true]").remove("original");
+
+    assertThat(storedBytes(4)).asString(UTF_8).isEqualTo("[\"1.50\",true]");
   }
 }

@@ -188,7 +188,7 @@ class ExportFileTest {
   @Test
   @DisplayName("JSON without its bytes is encoded, and is an edit of an exported event")
   void editedJson() throws IOException {
-    var edited = FILE.replaceFirst("\\[\\d+],'base64':'\\w+'", "[7]");
+    var edited = FILE.replaceFirst("\\[\\d+],'base64'", "[7],'original'");
 
     assertThatThrownBy(() -> read(edited, false)).hasMessageContaining("were edited");
     assertThat(read(edited, true))

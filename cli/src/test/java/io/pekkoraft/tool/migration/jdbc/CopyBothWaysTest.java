@@ -516,6 +516,8 @@ class CopyBothWaysTest implements PassRunner.Progress {
     postgres.execute(EVENTS.formatted("a", "n = 2", 1, "2, 3"));
 
     assertThatThrownBy(this::plan).hasMessageContainingAll("no snapshots", "--table snapshot=");
+    assertThatThrownBy(() -> plan(Map.of("snapshot", "snapshot"), false))
+        .hasMessageContaining("no snapshots");
     assertThat(plan(Map.of("snapshot", ""), false).finish()).isEqualTo(new CopyTotals(1, 1, 0, 0));
   }
 

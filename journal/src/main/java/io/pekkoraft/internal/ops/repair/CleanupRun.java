@@ -399,7 +399,7 @@ public final class CleanupRun {
     var risks = new ArrayList<String>();
     switch (cleanup.data()) {
       case ENTITIES -> {
-        consequences.note("A running actor keeps its state until its next write, which fails.");
+        consequences.note(EventReplacement.RUNNING_ACTOR);
         consequences.note("Rows of views stay, unless a handler or `ctl delete-row` deletes them.");
         consequences.noteProjections(entity, SequenceRange.ALL, entity.hasState());
         if (consequences.hasOtherSnapshotStore) {

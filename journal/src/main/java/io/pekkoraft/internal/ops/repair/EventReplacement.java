@@ -40,8 +40,7 @@ public record EventReplacement(
     UnaryOperator<Payload> edit,
     Set<RepairOption> options) {
   static final String RUNNING_ACTOR =
-      "A running actor of the entity keeps its old state, and its new snapshots are rejected."
-          + " Restart the actor.";
+      "A running actor keeps its state until its next write, which fails.";
 
   /**
    * Checks the replacement, and performs it unless it is rejected as too risky or {@code isPreview}

@@ -78,13 +78,22 @@ final class KafkaAdmin {
 
   /** Returns the end offset of a partition, which is the offset that its next record will have. */
   long endOf(String topic, int partition) {
+    return offsetOf(topic, partition, "latest");
+  }
+
+  /** Returns the oldest offset of a partition that retention has not deleted. */
+  long startOf(String topic, int partition) {
+    return offsetOf(topic, partition, "earliest");
+  }
+
+  private long offsetOf(String topic, int partition, String which) {
     return ask(() -> {
       var key =
           type("common.TopicPartition")
               .getConstructor(String.class, int.class)
               .newInstance(topic, partition);
-      var latest = type("clients.admin.OffsetSpec").getMethod("latest").invoke(null);
-      var result = api.getMethod("listOffsets", Map.class).invoke(admin, Map.of(key, latest));
+      var spec = type("clients.admin.OffsetSpec").getMethod(which).invoke(null);
+      var result = api.getMethod("listOffsets", Map.class).invoke(admin, Map.of(key, spec));
       return (Long) get(awaitMap(result, "all").get(key), "offset");
     });
   }

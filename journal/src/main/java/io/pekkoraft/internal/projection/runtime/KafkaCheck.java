@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.pekko.projection.MergeableOffset;
@@ -29,7 +30,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * redelivery, or the topic may have been deleted and created again. This class therefore inspects
  * the consumer's settings and queries the broker.
  *
- * <p>The methods block. A run calls them one at a time.
+ * <p>The methods block. A run calls them one at a time, but may use {@link #retention}
+ * concurrently.
  */
 final class KafkaCheck {
   /**
@@ -46,6 +48,7 @@ final class KafkaCheck {
 
   private final Supplier<Optional<Object>> position;
   private final Runnable recordGap;
+  final KafkaRetention retention;
 
   /**
    * For each partition, the offset of the last record that the source has delivered, even if that
@@ -57,7 +60,7 @@ final class KafkaCheck {
    * For each topic, the identity that it had when this run first saw it: see {@link
    * KafkaAdmin#topics}.
    */
-  private final Map<String, String> topics = new HashMap<>();
+  private final Map<String, String> topics = new ConcurrentHashMap<>();
 
   /**
    * The client for the broker, or null if no Kafka consumer settings have been found in the source
@@ -70,11 +73,14 @@ final class KafkaCheck {
    *
    * @param position supplies the offset after which the source must continue. The run treats the
    *     Kafka records up to that offset as already processed
+   * @param stored reads the offset that is currently stored
    * @param recordGap notes in the event store that the projection has missed Kafka records
    */
-  KafkaCheck(Supplier<Optional<Object>> position, Runnable recordGap) {
+  KafkaCheck(
+      Supplier<Optional<Object>> position, Supplier<Optional<Object>> stored, Runnable recordGap) {
     this.position = position;
     this.recordGap = recordGap;
+    this.retention = new KafkaRetention(this::startOf, () -> numbersOf(stored.get()), recordGap);
   }
 
   static boolean isRecord(Object envelope) {
@@ -84,11 +90,13 @@ final class KafkaCheck {
   /**
    * Checks the settings of the provider's Kafka consumer, its consumer group, and the partitions
    * for which offsets are stored. Call this method before the source is opened.
+   *
+   * @return the offset that the run must store to pass records that Kafka has deleted, if any
    */
-  void begin(Object provider) {
+  Optional<MergeableOffset<Long>> begin(Object provider) {
     var settings = settingsIn(provider, MAX_DEPTH).orElse(null);
     if (settings == null) {
-      return;
+      return Optional.empty();
     }
     // An absent setting is rejected too, because Kafka's default is "latest".
     if (!"earliest".equalsIgnoreCase(KafkaAdmin.property(settings, "auto.offset.reset"))) {
@@ -109,6 +117,11 @@ final class KafkaCheck {
               + " withGroupId, or delete these offsets");
     }
     requireProcessedRecords(positions());
+    return Optional.of(retention.checkPositions(positions()))
+        .filter(lostTo -> !lostTo.isEmpty())
+        .map(lostTo ->
+            new MergeableOffset<>(
+                scala.collection.immutable.Map.from(CollectionConverters.asScala(lostTo))));
   }
 
   /**
@@ -130,8 +143,23 @@ final class KafkaCheck {
   private void inspect(String partition, long offset) {
     var before = delivered.put(partition, offset);
     if (before == null || offset <= before) {
-      requireProcessedRecords(Map.of(partition, positions().getOrDefault(partition, -1L)));
+      var processedTo = positions().getOrDefault(partition, -1L);
+      requireProcessedRecords(Map.of(partition, processedTo));
+      // A partition without an offset begins with whichever record is the oldest.
+      if (processedTo >= 0) {
+        retention.delivered(partition, processedTo, offset);
+      }
+    } else {
+      retention.delivered(partition, before, offset);
     }
+  }
+
+  /** Returns the oldest offset of a partition, or 0 if the name is not that of a known topic. */
+  private long startOf(String partition) {
+    var name = PARTITION.matcher(partition);
+    return name.matches() && topics.containsKey(name.group(1))
+        ? admin.startOf(name.group(1), Integer.parseInt(name.group(2)))
+        : 0;
   }
 
   /**
@@ -170,7 +198,11 @@ final class KafkaCheck {
   }
 
   private Map<String, Long> positions() {
-    return position.get().orElse(null) instanceof MergeableOffset<?> it ? numbersOf(it) : Map.of();
+    return numbersOf(position.get());
+  }
+
+  private static Map<String, Long> numbersOf(Optional<Object> offset) {
+    return offset.orElse(null) instanceof MergeableOffset<?> it ? numbersOf(it) : Map.of();
   }
 
   private static Map<String, Long> numbersOf(MergeableOffset<?> offset) {

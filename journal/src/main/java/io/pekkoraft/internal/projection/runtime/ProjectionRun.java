@@ -167,7 +167,9 @@ final class ProjectionRun<O, E> {
     this.offsets = new KnownOffsets(PluginStore.get(system), id.key(), !processing.mayRepeat());
     this.order = new SourceOrder(processing.guarantee());
     this.gaps = new GapDetector(stored, buildNumber());
-    this.kafka = new KafkaCheck(offsets::latest, () -> CompletionStages.await(gaps.recordMissed()));
+    this.kafka =
+        new KafkaCheck(
+            offsets::latest, this::storedOffset, () -> CompletionStages.await(gaps.recordMissed()));
     this.sources =
         new RecordedSources(
             (all, added) -> failingRun(admit(added).thenCompose(done -> register(all))));
@@ -385,14 +387,19 @@ final class ProjectionRun<O, E> {
         .thenComposeAsync(
             done -> {
               runState.handlerStarted();
-              return openSource(handler, initialOffsetFailure);
+              return kafka
+                  .begin(source.provider())
+                  .map(lostTo ->
+                      save(Stream.of(lostTo))
+                          .thenComposeAsync(
+                              saved -> openSource(handler, initialOffsetFailure), executor))
+                  .orElseGet(() -> openSource(handler, initialOffsetFailure));
             },
             executor);
   }
 
   private CompletionStage<Source<Done, NotUsed>> openSource(
       ProcessingStrategy.Started<E> handler, Optional<Throwable> initialOffsetFailure) {
-    kafka.begin(source.provider());
     order.beginsAfter(offsets.latest());
     return source
         .open()
@@ -431,6 +438,13 @@ final class ProjectionRun<O, E> {
               return offsets.latest();
             },
             executor);
+  }
+
+  /** Reads the stored offset without adopting it. This method blocks. */
+  private Optional<Object> storedOffset() {
+    var current = new KnownOffsets(PluginStore.get(system), id.key(), !processing.mayRepeat());
+    current.learn(CompletionStages.await(readState()));
+    return current.latest();
   }
 
   private boolean isNew(E envelope) {
@@ -659,7 +673,7 @@ final class ProjectionRun<O, E> {
 
   /**
    * Returns a stage that completes when the run may commit. Callbacks on the stage run on the run's
-   * executor. A commit of envelopes must wait for two other writes:
+   * executor. A commit of envelopes must wait for these other writes:
    *
    * <ul>
    *   <li>The write that records the feeds of the source. The store rejects feeds that would make a
@@ -668,10 +682,14 @@ final class ProjectionRun<O, E> {
    *   <li>Any write of the offset by {@link DroppedEntries}. While the run is idle, that class
    *       advances the stored offset past events or durable states that produce no envelope, for
    *       example because the source filters them out.
+   *   <li>The record of a gap, if Kafka has deleted records before the envelopes.
    * </ul>
    */
   CompletionStage<?> sourcesRecorded() {
-    return backOnExecutor(sources.recorded().thenCompose(feeds -> dropped.saved()));
+    var recorded = backOnExecutor(sources.recorded().thenCompose(feeds -> dropped.saved()));
+    return kafka.retention.hasUncheckedJumps()
+        ? failingRun(recorded.thenRunAsync(kafka.retention::checkJumps, executor))
+        : recorded;
   }
 
   /** Stores the offset that marks the given envelopes as processed, and reports the progress. */

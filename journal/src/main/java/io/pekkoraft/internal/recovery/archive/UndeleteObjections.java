@@ -1,10 +1,13 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.EntityInventory;
@@ -21,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.apache.pekko.Done;
 
 /**
  * Finds the harm that an {@link UndeleteRequest} would do. The restored events are new events to a
@@ -34,19 +38,76 @@ import java.util.stream.Collectors;
 record UndeleteObjections(
     UndeleteRequest request, EntityInventory stored, EventClient client, Duration timeout) {
 
-  /** Returns a stage that fails with a {@link SequenceConflict} if there is an objection. */
-  CompletionStage<Void> requireNone() {
+  /**
+   * Fails with a {@link SequenceConflict} if there is an objection. If the request is forced, the
+   * method instead records a gap for the projections that will be wrong, and returns a sentence
+   * that names them. The gaps precede the events, so that a wrong row is never read.
+   */
+  CompletionStage<Optional<String>> resolve() {
     return ProjectionCalls.list(client, /* mayBeStale= */ false, timeout)
         .thenCompose(projections ->
             wasRemoved(projections)
-                .thenAccept(wasRemoved -> {
+                .thenCompose(wasRemoved -> {
+                  if (request.force()) {
+                    return requireSwept(projections, wasRemoved)
+                        .thenCompose(done -> recordGaps(projections, wasRemoved));
+                  }
                   var objections = objections(projections, wasRemoved);
                   if (!objections.isEmpty()) {
                     throw new SequenceConflict(
                         String.join(" ", objections)
                             + " Nothing was changed. To undelete the entity anyway, add --force.");
                   }
+                  return completedStage(Optional.empty());
                 }));
+  }
+
+  /** Fails if even a rebuild would receive both the deleted events and their copies. */
+  private CompletionStage<?> requireSwept(List<ProjectionState> projections, boolean wasRemoved) {
+    if (wasRemoved || namesOf(projections, repeats(wasRemoved)).isEmpty()) {
+      return completedStage(Done.done());
+    }
+    return client
+        .sweep(stored.id(), /* expiredTo= */ 0, timeout)
+        .thenAccept(swept -> {
+          if (!swept.isComplete()) {
+            throw new SequenceConflict(
+                "The deleted events of "
+                    + PrintableText.line(stored.id())
+                    + " are still retained, so even a rebuilt view would receive them twice."
+                    + " Nothing was changed. Repeat the command "
+                    + (swept.holders().isEmpty()
+                        ? "in a moment."
+                        : "when they have been processed by these projections: "
+                            + String.join(", ", swept.holders())
+                            + "."));
+          }
+        });
+  }
+
+  private CompletionStage<Optional<String>> recordGaps(
+      List<ProjectionState> projections, boolean wasRemoved) {
+    var isWrong = repeats(wasRemoved).and(it -> it.view().isPresent()).or(this::missesFirstEvents);
+    var recorded =
+        projections.stream()
+            .flatMap(it -> it.live().stream())
+            .filter(isWrong)
+            .map(it -> new RecordGap(it.name(), it.header().buildNumber(), /* isAccepted= */ false))
+            .map(gap -> client.ask(gap, timeout))
+            .toList();
+    return CompletionStages.all(recorded)
+        .thenApply(done ->
+            namesOf(projections, isWrong)
+                .map(names ->
+                    "These projections are now incomplete, and their views can't be read: "
+                        + names
+                        + ". Run `pekko-raft ctl rebuild` for each, or `pekko-raft ctl accept-gap`"
+                        + " if its result is right."));
+  }
+
+  private Predicate<ProjectionState> repeats(boolean wasRemoved) {
+    return build ->
+        sourcesWithEvents(build).stream().anyMatch(it -> !wasRemoved || !ignores(build, it));
   }
 
   private List<String> objections(List<ProjectionState> projections, boolean wasRemoved) {
@@ -59,9 +120,7 @@ record UndeleteObjections(
               + " was replaced after the requested time, so its old payload would return. Choose a"
               + " time after the replacement.");
     }
-    Predicate<ProjectionState> repeats =
-        build ->
-            sourcesWithEvents(build).stream().anyMatch(it -> !wasRemoved || !ignores(build, it));
+    var repeats = repeats(wasRemoved);
     namesOf(projections, repeats.and(it -> it.view().isPresent()))
         .ifPresent(names ->
             found.add(
@@ -77,20 +136,17 @@ record UndeleteObjections(
         .ifPresent(names ->
             found.add("These projections would repeat their side effects: " + names + "."));
     var history = request.content().history();
-    // The events up to erasedAt belong to an earlier life of the entity, and are not missing.
-    if (history.deletedTo() > history.erasedAt()) {
-      namesOf(projections, this::readsWithoutGap)
-          .ifPresent(names ->
-              found.add(
-                  "The events of "
-                      + id
-                      + " up to "
-                      + history.deletedTo()
-                      + " were already deleted at the requested time. Only the later events would"
-                      + " reach these projections: "
-                      + names
-                      + ". They would not report the missing events as a gap."));
-    }
+    namesOf(projections, this::missesFirstEvents)
+        .ifPresent(names ->
+            found.add(
+                "The events of "
+                    + id
+                    + " up to "
+                    + history.deletedTo()
+                    + " were already deleted at the requested time. Only the later events would"
+                    + " reach these projections: "
+                    + names
+                    + "."));
     return found;
   }
 
@@ -125,8 +181,11 @@ record UndeleteObjections(
     return !feed.isOfStates() && SourcePositions.mayHaveEntity(feed, stored.id());
   }
 
-  private boolean readsWithoutGap(ProjectionState build) {
-    return !build.gap().isMissed()
+  private boolean missesFirstEvents(ProjectionState build) {
+    var history = request.content().history();
+    // The events up to erasedAt belong to an earlier life of the entity, and are not missing.
+    return history.deletedTo() > history.erasedAt()
+        && !build.gap().isMissed()
         && build.gap().acceptedTo() == 0
         && SourcePositions.sourcesOf(build).stream().anyMatch(this::mayRead);
   }

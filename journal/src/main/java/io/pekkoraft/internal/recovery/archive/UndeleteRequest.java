@@ -5,6 +5,7 @@ import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.client.EventClient;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -32,8 +33,10 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
    *
    * @param shift the amount that was added to the entity's archived sequence numbers, so that the
    *     events follow the entity's current highest sequence number
+   * @param warning a sentence about the projections that a forced request has made incomplete
    */
-  public record Result(int events, boolean snapshot, boolean state, long shift) {}
+  public record Result(
+      int events, boolean snapshot, boolean state, long shift, Optional<String> warning) {}
 
   /**
    * Writes the entity back to the event store. The result fails with a {@link SequenceConflict} if
@@ -47,20 +50,21 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
           var request =
               new Undelete(
                   id, stored.highest(), content.history(), content.snapshot(), content.state());
-          var result =
-              new Result(
-                  content.history().events().size(),
-                  content.snapshot().isPresent(),
-                  content.state().isPresent(),
-                  stored.highest());
           // The store rejects an entity that exists, which makes any other objection irrelevant.
-          CompletionStage<Void> checked =
-              force || stored.summary().exists()
-                  ? CompletableFuture.completedStage(null)
-                  : new UndeleteObjections(this, stored, client, TIMEOUT).requireNone();
-          return checked
-              .thenCompose(done -> client.ask(request, TIMEOUT))
-              .thenApply(done -> result);
+          CompletionStage<Optional<String>> checked =
+              stored.summary().exists()
+                  ? CompletableFuture.completedStage(Optional.empty())
+                  : new UndeleteObjections(this, stored, client, TIMEOUT).resolve();
+          return checked.thenCompose(warning ->
+              client
+                  .ask(request, TIMEOUT)
+                  .thenApply(done ->
+                      new Result(
+                          content.history().events().size(),
+                          content.snapshot().isPresent(),
+                          content.state().isPresent(),
+                          stored.highest(),
+                          warning)));
         });
   }
 }

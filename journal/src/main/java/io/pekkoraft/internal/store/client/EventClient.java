@@ -30,6 +30,11 @@ public interface EventClient {
   /** Returns the assignment of slices to event groups, which never changes. */
   GroupLayout layout();
 
+  /** Returns false while a node may run release 0.4.0, which cannot read a fenced append. */
+  default boolean canFenceAppends() {
+    return true;
+  }
+
   /**
    * Executes a request at the leader of its event group. The request is retried until the timeout
    * expires, even after an attempt whose outcome is unknown, so it may take effect twice or late.

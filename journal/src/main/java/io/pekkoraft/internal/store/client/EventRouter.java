@@ -5,6 +5,7 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.core.common.pekko.MailboxLookup;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
@@ -156,6 +157,11 @@ public final class EventRouter implements EventClient {
   @Override
   public GroupLayout layout() {
     return placement.layout();
+  }
+
+  @Override
+  public boolean canFenceAppends() {
+    return placement.formatVersion() >= FormatVersions.OF_0_5_0;
   }
 
   @Override

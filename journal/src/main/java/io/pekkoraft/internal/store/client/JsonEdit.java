@@ -64,26 +64,17 @@ public final class JsonEdit {
   }
 
   /**
-   * Returns the first number in {@code json} that has the form of a longer number that was rounded
-   * to a double, such as 1152921504606847000 or 0.12345678901234568. Only the stored payload can
-   * show whether it was.
-   *
-   * @param checksFractions false to consider only the numbers from 2^53 on
+   * Returns the first number from 2^53 on that has the form of a number that was rounded to a
+   * double, such as 1152921504606847000. Only the stored payload can show whether it was.
    */
-  public static Optional<JsonNode> firstPossiblyRounded(JsonNode json, boolean checksFractions) {
+  public static Optional<JsonNode> firstPossiblyRounded(JsonNode json) {
     return numbersIn(json)
-        .filter(number -> {
-          var digits = number.decimalValue().stripTrailingZeros();
-          return Math.abs(number.doubleValue()) >= 0x1p53
-              || checksFractions
-                  && digits.scale() > 0
-                  && digits.precision() >= DIGITS_OF_DOUBLE - 1;
-        })
+        .filter(number -> Math.abs(number.doubleValue()) >= 0x1p53)
         .filter(number -> isSameValue(DoubleNode.valueOf(number.doubleValue()), number))
         .findFirst();
   }
 
-  private static Stream<JsonNode> numbersIn(JsonNode tree) {
+  public static Stream<JsonNode> numbersIn(JsonNode tree) {
     return tree.isNumber() && isFinite(tree)
         ? Stream.of(tree)
         : StreamSupport.stream(tree.spliterator(), false).flatMap(JsonEdit::numbersIn);

@@ -104,7 +104,27 @@ public final class RequestFormat {
                   in.text(),
                   in.number(),
                   in.list(RecordInput::event),
-                  in.list(RecordInput::number)));
+                  in.list(RecordInput::number),
+                  Append.UNFENCED));
+
+  /** The kind for an append that is fenced. Release 0.4.0 knows only the kind without a fence. */
+  private static final Kind<Append, Done> FENCED_APPEND =
+      new Kind<>(
+          "append/3",
+          Append.class,
+          new Format<>(
+              (out, append) -> {
+                APPEND.write.accept(out, append);
+                out.number(append.repairedAt());
+              },
+              in ->
+                  new Append(
+                      in.text(),
+                      in.number(),
+                      in.list(RecordInput::event),
+                      in.list(RecordInput::number),
+                      in.number())),
+          DONE);
 
   private final List<Kind<?, ?>> kinds;
 
@@ -123,6 +143,7 @@ public final class RequestFormat {
     return new Builder()
         .attachment(Payload.class, RecordOutput::payload, RecordInput::payload)
         .attachment(EventRecord.class, RecordOutput::event, RecordInput::event)
+        .add(FENCED_APPEND.manifest, Append.class, FENCED_APPEND.request, DONE)
         .add("append/2", Append.class, APPEND, DONE)
         .add("recover/3", Recover.class)
         .add("replay/2", Replay.class)
@@ -225,7 +246,7 @@ public final class RequestFormat {
   }
 
   List<Class<?>> types() {
-    return kinds.stream().<Class<?>>map(Kind::type).toList();
+    return kinds.stream().<Class<?>>map(Kind::type).distinct().toList();
   }
 
   record Received(RequestSender sender, EventRequest<?> request) {}
@@ -315,8 +336,10 @@ public final class RequestFormat {
   // The cast is safe, because the kind is selected by the request's class.
   @SuppressWarnings("unchecked")
   private <R> Kind<EventRequest<R>, R> kindOf(EventRequest<R> request) {
+    var isFencedAppend = request instanceof Append append && append.repairedAt() != Append.UNFENCED;
     for (var kind : kinds) {
-      if (kind.type == request.getClass()) {
+      if (kind.type == request.getClass()
+          && kind.manifest.equals(FENCED_APPEND.manifest) == isFencedAppend) {
         return (Kind<EventRequest<R>, R>) kind;
       }
     }

@@ -68,9 +68,11 @@ record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<Delet
   }
 
   private RequestDecision<?> append(Append request) {
-    return EventRules.follows(request, head)
-        ? EventRules.appendLarge(request, head)
-        : result(EventRules.requireRepetition(request, head, handle));
+    if (!EventRules.follows(request, head)) {
+      return result(EventRules.requireRepetition(request, head, handle));
+    }
+    RepairFence.requireCurrent(request, handle);
+    return EventRules.appendLarge(request, head);
   }
 
   private RequestDecision<?> recover(Recover request) {

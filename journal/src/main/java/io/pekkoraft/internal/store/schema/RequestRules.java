@@ -7,6 +7,7 @@ import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.EventRequest.EntityRead;
 import io.pekkoraft.internal.store.EventRequest.EntityRequest;
 import io.pekkoraft.internal.store.EventRequest.GroupRead;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
@@ -56,9 +57,13 @@ public final class RequestRules {
    * <p>The writer calls this method on its own thread, which must not be occupied for long. The
    * result is therefore also empty for a large append, because checking it against the size limit
    * requires measuring each of its events.
+   *
+   * @param repairedAt the offset of the id's last repair, or an upper bound for it
    */
-  public static Optional<RequestDecision<?>> decideFromHead(IdRequest<?> request, EntityHead head) {
+  public static Optional<RequestDecision<?>> decideFromHead(
+      IdRequest<?> request, EntityHead head, long repairedAt) {
     if (request instanceof Append append
+        && append.repairedAt() >= repairedAt
         && EventRules.follows(append, head)
         && append.workload() == Workload.WRITE) {
       return Optional.of(change -> EventRules.append(append, head, change));
@@ -74,8 +79,10 @@ public final class RequestRules {
    *
    * @param head the stored head record of the request's persistence id, if the record was read and
    *     the first phase did not reject the request
+   * @param repairedAt an upper bound for the offset of the id's last repair, which also holds after
+   *     the request has been executed
    */
-  public record Decided(RequestDecision<?> decision, Optional<EntityHead> head) {}
+  public record Decided(RequestDecision<?> decision, Optional<EntityHead> head, long repairedAt) {}
 
   /**
    * Decides requests from the start of the list, and returns their decisions in the same order. At
@@ -249,14 +256,19 @@ public final class RequestRules {
     var head = EntityHead.require(handle, id);
     Supplier<DeletionHolds> holds =
         () -> isOnlyGroup ? projections.holds(handle) : DeletionHolds.UNKNOWN;
+    // Any other request may itself be a repair, whose offset is not assigned yet.
+    var repairedAt =
+        request instanceof EntityRead || request instanceof Append
+            ? RepairFence.repairedAt(new Keys(id), handle)
+            : Long.MAX_VALUE;
     var decision =
-        decideFromHead(request, head)
+        decideFromHead(request, head, repairedAt)
             .orElseGet(() -> new EntityRules(id, head, handle, holds).decide(request));
-    return new Decided(decision, Optional.of(head));
+    return new Decided(decision, Optional.of(head), repairedAt);
   }
 
   private static Decided withoutHead(RequestDecision<?> decision) {
-    return new Decided(decision, Optional.empty());
+    return new Decided(decision, Optional.empty(), Long.MAX_VALUE);
   }
 
   /** Returns a decision that changes nothing and returns {@code result}. */

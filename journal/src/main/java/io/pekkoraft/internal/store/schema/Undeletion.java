@@ -91,6 +91,8 @@ final class Undeletion {
       change.put(
           new Keys(id).undeletionMark(change.lastOffset()),
           new RecordOutput().number(floor).toArray());
+      // An actor that has recovered since the deletion has an empty state.
+      RepairFence.raise(new Keys(id), change, change.anyOffset());
       return Done.done();
     };
   }

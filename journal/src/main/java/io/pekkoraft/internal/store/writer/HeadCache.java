@@ -16,13 +16,19 @@ import java.util.Optional;
  */
 final class HeadCache {
   /** The estimated memory for a head record, its map entry, and an empty persistence id. */
-  private static final int ENTRY_BYTES = 160;
+  private static final int ENTRY_BYTES = 184;
+
+  /**
+   * A head record.
+   *
+   * @param repairedAt an upper bound for the offset of the id's last repair
+   */
+  record Entry(EntityHead head, long repairedAt) {}
 
   private final long maxBytes;
 
   /** The head records by persistence id, the least recently used first. */
-  private final Map<String, EntityHead> heads =
-      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+  private final Map<String, Entry> heads = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   private long bytes;
 
@@ -30,12 +36,12 @@ final class HeadCache {
     this.maxBytes = maxBytes;
   }
 
-  Optional<EntityHead> get(String persistenceId) {
+  Optional<Entry> get(String persistenceId) {
     return Optional.ofNullable(heads.get(persistenceId));
   }
 
-  void put(String persistenceId, EntityHead head) {
-    if (heads.put(persistenceId, head) == null) {
+  void put(String persistenceId, EntityHead head, long repairedAt) {
+    if (heads.put(persistenceId, new Entry(head, repairedAt)) == null) {
       bytes += bytesOf(persistenceId);
     }
     while (bytes > maxBytes) {

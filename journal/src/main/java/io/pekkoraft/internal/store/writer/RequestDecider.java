@@ -68,7 +68,7 @@ final class RequestDecider {
     return job.request instanceof IdRequest<?> request
         ? heads
             .get(request.persistenceId())
-            .flatMap(head -> RequestRules.decideFromHead(request, head))
+            .flatMap(it -> RequestRules.decideFromHead(request, it.head(), it.repairedAt()))
         : Optional.empty();
   }
 
@@ -93,17 +93,20 @@ final class RequestDecider {
     reads.finish(
         read,
         (job, decided) -> {
-          cacheHead(job, decided.head());
+          decided.head().ifPresent(it -> heads.put(job.persistenceId(), it, decided.repairedAt()));
           onDecided.accept(job, decided.decision());
         });
   }
 
   /**
-   * Caches the head record that a request has read or written, if there is one. The record must
-   * already be committed.
+   * Caches the head record that a request has written, if there is one. The record must already be
+   * committed.
    */
   void cacheHead(WriterRequest job, Optional<EntityHead> head) {
-    head.ifPresent(present -> heads.put(job.persistenceId(), present));
+    head.ifPresent(present -> {
+      var id = job.persistenceId();
+      heads.put(id, present, heads.get(id).map(HeadCache.Entry::repairedAt).orElse(Long.MAX_VALUE));
+    });
   }
 
   /**

@@ -8,12 +8,14 @@ import io.pekkoraft.internal.projection.state.ProjectionGap.Start;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.Feed;
@@ -81,6 +83,55 @@ class UndeleteRequestTest {
     assertThat(undelete(entity, /* force= */ true)).isCompleted();
   }
 
+  private void read(String view) {
+    store.group.execute(new ReadRows(view, List.of("total")));
+  }
+
+  @Test
+  @DisplayName("force stops the reads of the views that get the events twice, until their rebuild")
+  void forced() {
+    start("v", 0, VIEW, TAG);
+    start("other", 0, VIEW, new Feed(Kind.EVENTS_BY_TAG, "c"));
+    var entity = deleteAfterRetentionTo(0);
+    store.beforeNext(
+        Undelete.class,
+        () -> assertThatThrownBy(() -> read("v")).hasMessageContaining("can't be read"));
+
+    assertThat(undelete(entity, /* force= */ true).join().toString()).contains("rebuild", ": v.");
+
+    read("other");
+    store.group.execute(new ChangeRebuild("v", 1, Step.BEGIN));
+    start("v", 1, VIEW, TAG);
+    store.group.execute(new ChangeRebuild("v", 1, Step.FINISH));
+    read("v");
+  }
+
+  @Test
+  @DisplayName("force does not help while a rebuild would receive the deleted events as well")
+  void retained() {
+    start("v", 0, VIEW, TAG);
+    var entity = delete(/* isRemoval= */ false);
+
+    assertThatThrownBy(undelete(entity, /* force= */ true)::join)
+        .hasMessageContainingAll("still retained", "projections: v.");
+    read("v");
+
+    store.group.execute(new Sweep(ID, Optional.of(DeletionHolds.EXPIRED)));
+    assertThat(undelete(entity, /* force= */ true)).isCompleted();
+    assertThatThrownBy(() -> read("v")).hasMessageContaining("can't be read");
+  }
+
+  @Test
+  @DisplayName("an actor that has recovered after the deletion cannot delete the restored events")
+  void fence() {
+    var entity = deleteAfterRetentionTo(0);
+    var seen = store.group.execute(new Inspect(ID)).repairedAt();
+    undelete(entity, /* force= */ false).join();
+
+    assertThatThrownBy(() -> store.group.execute(new DeleteEvents(ID, Long.MAX_VALUE, seen)))
+        .hasMessageContaining("Restart its actor");
+  }
+
   @Test
   @DisplayName("projections that do not read the events do not object")
   void otherSources() {
@@ -129,6 +180,7 @@ class UndeleteRequestTest {
     assertThatThrownBy(undelete(entity, /* force= */ false)::join)
         .hasMessageContainingAll("events of Cart|1 up to 2", "projections: v.", "--force");
     assertThat(undelete(entity, /* force= */ true)).isCompleted();
+    assertThatThrownBy(() -> read("v")).hasMessageContaining("can't be read");
   }
 
   @Test

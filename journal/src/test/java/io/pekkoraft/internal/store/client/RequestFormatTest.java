@@ -94,6 +94,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -164,6 +165,8 @@ class RequestFormatTest {
             new Purge("A|1"),
             new EventRequest.ResetNumbers("A|1", 1, 2))
         .forEach(this::assertGolden);
+    var events = TestEvents.append("A|1", 1, 1).events();
+    assertGolden(new EventRequest.Append("A|1", 0, events, List.of(), 7), Done.done());
     assertGolden(
         new EventRequest.FindTime(1, 2, 3, 4),
         new TimeRanges(

@@ -29,6 +29,7 @@ import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Describe;
 import io.pekkoraft.internal.store.EventRequest.Recover;
+import io.pekkoraft.internal.store.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.store.EventRequest.Replay;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
@@ -158,6 +159,32 @@ class EventWriterTest {
     one.submit(append("A|0", 2, 2));
     group.host.runTasks();
     assertThat(group.reads).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a cached head serves fenced appends, but does not hide a repair from them")
+  void fencedAppends() {
+    one.run(fenced(1, 0)).join();
+    one.submit(fenced(2, 0));
+    group.host.runTasks();
+    assertThat(group.reads).isEmpty();
+
+    var old = event(1, "w", 2).payload().sha256();
+    one.run(new ReplaceEvent("A|1", 1, old, TestEvents.payload(3), true, 1, Optional.empty(), 0))
+        .join();
+    assertThat(failureOf(one.run(fenced(3, 0)))).hasMessageContaining("was repaired");
+
+    var seen = one.run(new Recover("A|1", SnapshotCriteria.ALL)).join().repairedAt();
+    assertThat(failureOf(one.run(fenced(3, 0)))).hasMessageContaining("was repaired");
+    assertThat(one.run(fenced(2, 0)))
+        .as("a retry of a stored append")
+        .isCompletedWithValue(Done.done());
+    assertThat(one.run(fenced(3, seen))).isCompletedWithValue(Done.done());
+  }
+
+  private static Append fenced(long sequenceNr, long repairedAt) {
+    var events = List.of(event(sequenceNr, "w", 2));
+    return new Append("A|1", sequenceNr - 1, events, List.of(), repairedAt);
   }
 
   @Test

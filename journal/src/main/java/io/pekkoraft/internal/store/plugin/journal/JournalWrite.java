@@ -38,6 +38,7 @@ final class JournalWrite {
   private final String id;
   private final String writer;
   private final List<AtomicWrite> writes;
+  private final long repairedAt;
   private final EntityTraffic.Counters counters;
   private final long startNanos = System.nanoTime();
   private final CompletableFuture<List<Optional<Exception>>> result = new CompletableFuture<>();
@@ -75,11 +76,12 @@ final class JournalWrite {
     }
   }
 
-  JournalWrite(PluginStore store, String id, List<AtomicWrite> writes) {
+  JournalWrite(PluginStore store, String id, List<AtomicWrite> writes, long repairedAt) {
     this.store = store;
     this.id = id;
     this.writer = writes.get(0).payload().head().writerUuid();
     this.writes = writes;
+    this.repairedAt = repairedAt;
     this.counters = store.countersOf(id);
   }
 
@@ -171,7 +173,8 @@ final class JournalWrite {
       }
       var last = events.get(events.size() - 1).sequenceNr();
 
-      var request = new Append(id, stored, events);
+      var fence = store.client().canFenceAppends() ? repairedAt : Append.UNFENCED;
+      var request = new Append(id, stored, events, List.of(), fence);
       BiConsumer<Object, @Nullable Throwable> next =
           (done, failure) -> onAppended(from, to, last, ExceptionCauses.unwrapped(failure));
       if (request.workload() == Workload.WRITE) {

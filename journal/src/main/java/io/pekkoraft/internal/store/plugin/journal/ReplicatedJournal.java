@@ -78,7 +78,8 @@ final class ReplicatedJournal extends DirectJournal {
   @Override
   protected CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes) {
     var id = idOf(writes.get(0));
-    return order.run(id, new JournalWrite(store, id, writes)::start);
+    var repairedAt = store.repairs().of(sender(), id);
+    return order.run(id, new JournalWrite(store, id, writes, repairedAt)::start);
   }
 
   /**
