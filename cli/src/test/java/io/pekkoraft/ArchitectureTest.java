@@ -71,7 +71,7 @@ import picocli.CommandLine.IVersionProvider;
  * Checks the dependencies between packages that docs/internals/architecture.md describes, and other
  * rules for the code.
  */
-@Slow
+@FullTier
 class ArchitectureTest {
   private static final JavaClasses MAIN_CLASSES =
       new ClassFileImporter()
@@ -282,7 +282,7 @@ class ArchitectureTest {
   void otherPackagesMayChange() throws IOException {
     var skipped =
         Pattern.compile("<exclude>(io[.]pekkoraft[.a-z]*)</exclude>")
-            .matcher(Files.readString(Path.of("pom.xml")))
+            .matcher(Files.readString(Path.of("all/pom.xml")))
             .results()
             .map(exclude -> exclude.group(1) + ".")
             .toList();

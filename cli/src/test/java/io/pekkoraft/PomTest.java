@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -13,8 +14,25 @@ import org.w3c.dom.NodeList;
 
 /** Checks that a build with {@code -DskipTests} downloads no library that only tests need. */
 class PomTest {
+  private static final List<String> POMS =
+      List.of(
+          "pom.xml",
+          "library/pom.xml",
+          "cluster/pom.xml",
+          "journal/pom.xml",
+          "cli/pom.xml",
+          "all/pom.xml");
+
   private static List<String> texts(String xpath) throws Exception {
-    var pom = DocumentBuilderFactory.newDefaultInstance().newDocumentBuilder().parse("pom.xml");
+    var texts = new ArrayList<String>();
+    for (var file : POMS) {
+      texts.addAll(texts(file, xpath));
+    }
+    return texts;
+  }
+
+  private static List<String> texts(String file, String xpath) throws Exception {
+    var pom = DocumentBuilderFactory.newDefaultInstance().newDocumentBuilder().parse(file);
     var nodes =
         (NodeList)
             XPathFactory.newDefaultInstance()
@@ -28,7 +46,7 @@ class PomTest {
   @Test
   @DisplayName("the profile tests has all dependencies of the tests, and no others")
   void testDependencies() throws Exception {
-    assertThat(texts("//dependency[scope='test']/artifactId"))
+    assertThat(texts("//dependency[scope='test' and groupId!='io.pekkoraft']/artifactId"))
         .contains("junit-jupiter")
         .containsExactlyElementsOf(
             texts("//profile[id='tests']/dependencies/dependency/artifactId"));
@@ -38,7 +56,7 @@ class PomTest {
   @DisplayName("-DskipTests turns that profile off, and the compilation of the tests too")
   void activation() throws Exception {
     assertThat(texts("//profile[id='tests']/activation/property/*"))
-        .containsExactly("skipTests", "!true");
+        .containsOnly("skipTests", "!true");
     assertThat(texts("//profile[properties/maven.test.skip='true']/activation/property/*"))
         .containsExactly("skipTests", "true");
   }

@@ -64,9 +64,12 @@ class WithoutRocksDbTest {
     assertThatThrownBy(() -> startWith(include, List.of()))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContainingAll(documented.indent(2), "libraryDependencies", "implementation(");
-    assertThat(Path.of("pom.xml"))
+    assertThat(Path.of("journal/pom.xml"))
         .content()
-        .contains(documented.replaceAll("(?s).*<version>(.*)</version>.*", "<rocksdb.version>$1<"));
+        .containsIgnoringWhitespaces(
+            documented.replaceAll(
+                "(?s).*<version>(.*)</version>.*",
+                "<artifactId>rocksdbjni</artifactId><version>$1<"));
     assertThat(data()).doesNotExist();
   }
 

@@ -9,10 +9,10 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Account;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.IsolatedClassPath;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
@@ -64,7 +64,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * pekko-raft-cluster}. Such a cluster hosts machine groups (Raft groups that run an application's
  * state machine), but no event store.
  */
-@Slow
+@FullTier
 class ClusterWithoutJournalTest {
   private static final String WITHOUT_JOURNAL = "pekko-raft-cluster";
   private static final String WITH_JOURNAL = "pekko-raft";

@@ -10,12 +10,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Account;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.NumberedView;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Repairs;
-import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
@@ -87,16 +87,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Tests that the current code can read the data directory, the backup and the archive that each
  * release wrote, and those that it writes itself. The data of each release is kept as a zip file in
- * {@code src/test/resources/releases}. Never change these files; run this test with {@code
+ * {@code cli/src/test/resources/releases}. Never change these files; run this test with {@code
  * -Dformats.write=VERSION} to add the file for a new release.
  *
  * <p>The data is read years after it was written, so no assertion may depend on the current date.
  * {@link StoredMachines} and {@link StoredViews} provide the kinds of data that the export of
  * release 0.2.0 does not contain.
  */
-@Slow
+@FullTier
 class StoredFormatsTest {
-  private static final Path RELEASES = Path.of("src/test/resources/releases");
+  private static final Path RELEASES = Path.of("cli/src/test/resources/releases");
   private static final Path UNPUBLISHED = RELEASES.resolveSibling("unpublished");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final PeerId PEER = PeerId.of("p1");

@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.node.JournalNode;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class EntityCommandsTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -5,10 +5,10 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Namespace;
@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * forms. The tests run against one node with a data directory.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class StoredDataTest {
   private static final List<String> IDS =
       List.of(

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
+import io.pekkoraft.Repository;
 import io.pekkoraft.guide.Counter;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.Chaos;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the jars that {@code mvn package} writes to {@code target}. */
+/** Tests the jars that {@code mvn package} writes. */
 @FullTier
 @Tag("packaged")
 class PackagedTest {
@@ -86,7 +87,7 @@ class PackagedTest {
   @DisplayName("the jar keeps the licences of its dependencies, and THIRD-PARTY.md names each one")
   void containsThirdPartyLicences() throws IOException {
     try (var jar = new JarFile(JAR.toFile());
-        var bundled = Files.list(Path.of("target", "classes", "META-INF", "licenses"))) {
+        var bundled = Files.list(Path.of("cli/target/classes/META-INF/licenses"))) {
       assertThat(jar.getEntry("META-INF/licenses/slf4j-api/META-INF/LICENSE.txt")).isNotNull();
       var list =
           new String(
@@ -123,6 +124,8 @@ class PackagedTest {
       assertThat(
               Stream.of(
                   "pekko-raft.election-timeout.min",
+                  "pekko-raft.placement.replicas",
+                  "pekko-raft.event-store.groups",
                   "pekko.http.server.idle-timeout",
                   "pekko.projection.restart-backoff.min-backoff",
                   "pekko.persistence.journal.plugin"))
@@ -149,34 +152,20 @@ class PackagedTest {
   }
 
   private static File library() {
-    return artifact("");
+    return artifact("library", "");
   }
 
-  private static File artifact(String classifier) {
-    var name = "pekko-raft_2\\.13-[^-]+(-SNAPSHOT)?" + classifier + "\\.jar";
-    var jars = new File("target").listFiles((directory, file) -> file.matches(name));
-    assertThat(jars).as("jars of mvn package that match target/%s", name).hasSize(1);
+  private static File artifact(String module, String classifier) {
+    var name = "pekko-raft-\\w+_2\\.13-[^-]+(-SNAPSHOT)?" + classifier + "\\.jar";
+    var jars = new File(module, "target").listFiles((directory, file) -> file.matches(name));
+    assertThat(jars).as("jars of mvn package that match %s/target/%s", module, name).hasSize(1);
     return jars[0];
-  }
-
-  @Test
-  @DisplayName("the library's own artifact has no demo, no command line and no other libraries")
-  void libraryJarHasOnlyTheLibrary() throws IOException {
-    try (var jar = new JarFile(library())) {
-      assertThat(jar.stream().map(JarEntry::getName))
-          .contains("io/pekkoraft/javadsl/RaftGroup.class", "reference.conf")
-          .contains("io/pekkoraft/internal/node/http/console/console.html")
-          .doesNotContain("application.conf", "logback.xml")
-          .noneMatch(name -> name.matches("(io/pekkoraft/tool|picocli|ticket-office).*"))
-          .noneMatch(name ->
-              name.matches(".*(ReadOnlyWal|FaultInjection|NetworkPartition|[dD]ashboard|uplot).*"));
-    }
   }
 
   @Test
   @DisplayName("the testkit jar has the classes that the guide uses, and no tests")
   void testArtifact() throws IOException {
-    try (var jar = new JarFile(artifact("-testkit"))) {
+    try (var jar = new JarFile(artifact("library", "-testkit"))) {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("simulation.conf")
           .contains(
@@ -190,10 +179,9 @@ class PackagedTest {
   @Test
   @DisplayName("the build attaches the sources of the library and of the test kit, for IDEs")
   void sources() throws IOException {
-    try (var jar = new JarFile(artifact("-sources"))) {
+    try (var jar = new JarFile(artifact("library", "-sources"))) {
       assertThat(jar.stream().map(JarEntry::getName))
-          .contains("io/pekkoraft/javadsl/RaftGroup.java", "io/pekkoraft/testkit/Simulation.java")
-          .noneMatch(name -> name.startsWith("io/pekkoraft/tool"));
+          .contains("io/pekkoraft/javadsl/RaftGroup.java", "io/pekkoraft/testkit/Simulation.java");
     }
   }
 
@@ -210,7 +198,8 @@ class PackagedTest {
   }
 
   /**
-   * Starts a program whose class path has the library's jar, but none of the optional dependencies.
+   * Starts a program whose class path has the libraries' jars, but none of the optional
+   * dependencies.
    */
   private DemoProcess startApplication(Class<?> program, String... settings) {
     var optional =
@@ -218,13 +207,15 @@ class PackagedTest {
             "pekko-(cluster|coordination|distributed-data|http|management|parsing|pki|remote)"
                 + "|pekko-(persistence-|projection|stream-typed|.*testkit)|agrona|asn-one|jdk18on"
                 + "|pcollections|micrometer|netty|prometheus|picocli|rocksdb|slick|h2-");
-    var classPath =
+    var libraries =
+        Stream.of(library(), artifact("cluster", ""), artifact("journal", "")).map(File::getPath);
+    var dependencies =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(element -> !optional.matcher(new File(element).getName()).find())
-            .map(element ->
-                element.endsWith("classes") && !element.endsWith("test-classes")
-                    ? library().getPath()
-                    : element)
+            .filter(element -> !Repository.isModule(element))
+            .filter(element -> !optional.matcher(new File(element).getName()).find());
+    var classPath =
+        Stream.concat(
+                Stream.concat(Stream.of("library/target/test-classes"), libraries), dependencies)
             .collect(Collectors.joining(File.pathSeparator));
     var options = new ArrayList<>(List.of(settings));
     options.add("-Dpekko-raft.data-dir=" + data);

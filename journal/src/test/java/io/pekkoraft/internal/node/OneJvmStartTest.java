@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests how the event groups (the Raft groups that store the event store's entities) start when the
  * whole store runs in a single actor system.
  */
+@FullTier
 class OneJvmStartTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -10,7 +10,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
@@ -41,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that offsets, timestamps, queries by time and erasures remain correct on running nodes
  * whose wall clocks are wrong. The tests shift a clock by a year.
  */
-@Slow
+@FullTier
 class WrongClockTest {
   private static final Duration YEAR = Duration.ofDays(365);
   private static final String AHEAD = "pekko-raft-clock-shift = 365d";
@@ -137,7 +136,6 @@ class WrongClockTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("one node's clock moves neither offsets nor timestamps, and the status names it")
   void cluster() throws Exception {
     var n1 = systems.startNode("n1", "store", AHEAD);

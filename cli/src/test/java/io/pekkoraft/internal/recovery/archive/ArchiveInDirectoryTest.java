@@ -13,7 +13,6 @@ import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
@@ -60,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * Tests the archive (the continuous backup) on real nodes that use a directory as the archive
  * location. Other tests in this package cover the rules of the archive in detail.
  */
-@Slow
+@FullTier
 class ArchiveInDirectoryTest {
   private static final String ID = "Note|1";
   private static final String ONE_GROUP = "pekko-raft.event-store.groups = 1\n";
@@ -319,7 +318,6 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("an orderly stop of all nodes at once uploads the last writes")
   void orderlyStopOfCluster() throws Exception {
     var nodes =
@@ -340,7 +338,6 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("each node can ask for a base")
   void baseRequests() throws Exception {
     var nodes =
@@ -385,7 +382,6 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("an entity that exceeds the usual limit of a request is undeleted")
   void largeUndelete() throws Exception {
     systems = new PersistenceSystems(directory, 1);
@@ -405,7 +401,6 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "damage that a job's verification finds is a warning on all nodes and starts a base; the job"
           + " then leaves without a problem")

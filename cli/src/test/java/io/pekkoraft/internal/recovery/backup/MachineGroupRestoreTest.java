@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.SubscriptionFailed;
-import io.pekkoraft.Slow;
 import io.pekkoraft.Tickets;
 import io.pekkoraft.Tickets.Count;
 import io.pekkoraft.Tickets.Draw;
@@ -55,7 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
  * backups and archives. The tests cover both machine groups, which the library places on nodes, and
  * plain groups, whose peers the application spawns itself.
  */
-@Slow
+@FullTier
 class MachineGroupRestoreTest {
   @TempDir private Path directory;
   private ActorTestKit kit;

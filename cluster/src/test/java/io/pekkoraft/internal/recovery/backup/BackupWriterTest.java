@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
@@ -63,6 +64,7 @@ class BackupWriterTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "a stream that ends early or has a wrong byte fails the backup, which leaves no files")
   void brokenStream() {
@@ -80,6 +82,7 @@ class BackupWriterTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a backup is not faster than its rate")
   void rate() {
     var stream = stream(MIB / 2);

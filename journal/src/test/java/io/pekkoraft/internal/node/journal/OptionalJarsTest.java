@@ -4,8 +4,8 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.IsolatedClassPath;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@FullTier
 class OptionalJarsTest {
   @Test
   @DisplayName("the plug-in starts and reports its status without Pekko HTTP and Micrometer")

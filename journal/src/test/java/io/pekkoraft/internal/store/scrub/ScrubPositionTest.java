@@ -4,9 +4,9 @@ import static io.pekkoraft.Futures.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.node.JournalNode;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
@@ -39,8 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests how {@link ScrubPosition} saves and loads the progress of the scrub, the background check
  * of a node's stored data. The tests use the store of a real node whose own scrub is turned off.
  */
-@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class ScrubPositionTest {
   private static final Pass PASS = new Pass(7, List.of("wal"));
 

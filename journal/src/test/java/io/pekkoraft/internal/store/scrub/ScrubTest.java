@@ -9,7 +9,6 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.node.JournalNode;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow
 class ScrubTest {
   private static final long MIB = 1 << 20;
   private static final long TIB = 1L << 40;
