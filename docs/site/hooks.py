@@ -11,7 +11,7 @@ from mkdocs.structure.files import File, InclusionLevel
 
 ROOT = Path(__file__).resolve().parents[2]
 JAVADOC = ROOT / "target/reports/apidocs"
-CONSOLE = ROOT / "src/main/resources/io/pekkoraft/internal/node/http/console"
+CONSOLE = ROOT / "cluster/src/main/resources/io/pekkoraft/internal/node/http/console"
 PAGES = ["*.md", "*/README.md", "bench/history/README.md", "docs/**/*.md"]
 PICTURES = ["docs/**/*.png", "docs/**/*.svg"]
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`\n]*`|\]\((?P<path>[^):#\s]+)(?=[)#])", re.DOTALL)

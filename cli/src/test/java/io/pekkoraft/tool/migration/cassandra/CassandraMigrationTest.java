@@ -221,7 +221,7 @@ class CassandraMigrationTest {
                 "-Dread-journal=akka.persistence.cassandra.query",
                 "-cp",
                 "target/jdbc-sources/*" + File.pathSeparator + classPath,
-                "src/test/akka/AkkaHistories.java",
+                "cli/src/test/akka/AkkaHistories.java",
                 directory.toString())
             .redirectErrorStream(true)
             .start();

@@ -362,7 +362,7 @@ class JdbcSourcesTest {
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(entry -> new File(entry).getName().matches(shared))
             .collect(Collectors.joining(File.pathSeparator, JARS + "*" + File.pathSeparator, ""));
-    var command = ChildJvm.command("-cp", classPath, "src/test/akka/AkkaHistories.java");
+    var command = ChildJvm.command("-cp", classPath, "cli/src/test/akka/AkkaHistories.java");
     for (var each : cases) {
       var files = Files.createDirectory(directory.resolve(each.name()));
       Files.writeString(files.resolve("settings"), each.settings());

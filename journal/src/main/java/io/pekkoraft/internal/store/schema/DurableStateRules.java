@@ -163,7 +163,7 @@ final class DurableStateRules {
    * <p>A state may also reuse the revision of a deletion that was written by the same actor system,
    * which the upper 32 bits of the write id identify. This is needed because Pekko 1.7 reuses the
    * revision of a deletion if the actor's next command was stashed. See {@code
-   * findings/pekko-durable-state-reuses-revision.sh}.
+   * integration/findings/pekko-durable-state-reuses-revision.sh}.
    */
   private static boolean follows(StateRecord state, Stored old) {
     var replacesOwnDeletion =

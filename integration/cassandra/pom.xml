@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Installs the Cassandra server for the tests of `migrate`: mvn -f src/test/cassandra
+  Installs the Cassandra server for the tests of `migrate`: mvn -f integration/cassandra
   It builds nothing. The server's libraries must not mix with ours, so they are resolved here.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Tests projections of the installed library with a Kafka broker: mvn -f src/test/kafka test
+  Tests projections of the installed library with a Kafka broker: mvn -f integration/kafka test
   It is a build of its own, so that the main build does not download Kafka.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
