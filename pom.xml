@@ -1,14 +1,16 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
     xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-    xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+    xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+    child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.pekkoraft</groupId>
-  <artifactId>pekko-raft_2.13</artifactId>
+  <artifactId>pekko-raft-parent</artifactId>
   <version>0.4.0</version>
+  <packaging>pom</packaging>
   <name>Pekko Raft</name>
-  <description>Strong consistency for Apache Pekko applications without an external database.</description>
+  <description>Raft for Apache Pekko, and a replicated journal that is built on it.</description>
   <!-- A placeholder: the project has no public repository yet. The other addresses follow from this one. -->
   <url>https://repository.invalid/pekko-raft</url>
   <inceptionYear>2026</inceptionYear>
@@ -24,63 +26,51 @@
       <url>${project.url}</url>
     </developer>
   </developers>
-  <scm>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false">
     <url>${project.url}</url>
     <connection>scm:git:${project.url}.git</connection>
     <developerConnection>scm:git:${project.url}.git</developerConnection>
     <tag>v${project.version}</tag>
   </scm>
 
+  <modules>
+    <module>library</module> <!-- Its sources are in src. -->
+    <module>cluster</module>
+    <module>journal</module>
+    <module>cli</module>
+    <module>all</module>
+  </modules>
+
   <properties>
+    <root>${maven.multiModuleProjectDirectory}</root>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The time of all entries in the jars, so that two builds of a commit give the same bytes. -->
     <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
-    <!-- The main class for `mvn exec:java`; override it with -Dexec.mainClass=... -->
-    <exec.mainClass>io.pekkoraft.tool.cli.Main</exec.mainClass>
-    <scala.binary.version>2.13</scala.binary.version>
-    <!-- Leaves out target/pekko-raft.jar. -->
-    <executable.skip>false</executable.skip>
-    <!-- What only that jar has. The library's jar and the jar of its sources leave it out. No spaces after the commas. -->
-    <library.excludes>io/pekkoraft/tool/**,io/pekkoraft/internal/core/raft/wal/ReadOnlyWal*,application.conf,logback.xml,ticket-office*.conf,META-INF/licenses/**</library.excludes>
+    <!-- The scope of Pekko and of the dependencies of optional features. The application brings them, in its own versions. -->
+    <application.scope>provided</application.scope>
 
     <pekko.version>1.7.0</pekko.version>
+    <pekko-http.version>1.4.2</pekko-http.version>
+    <pekko-management.version>1.2.1</pekko-management.version>
+    <pekko-projection.version>1.0.0</pekko-projection.version>
+    <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->
     <netty.version>4.1.142.Final</netty.version>
-    <netty-4.2.version>4.2.22.Final</netty-4.2.version>
-    <bouncycastle.version>1.87</bouncycastle.version>
-    <pekko-http.version>1.4.2</pekko-http.version>
-    <cassandra-driver.version>4.19.4</cassandra-driver.version>
-    <pekko-persistence-cassandra.version>1.1.0</pekko-persistence-cassandra.version>
-    <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
-    <pekko-projection.version>1.0.0</pekko-projection.version>
-    <postgresql.version>42.7.15</postgresql.version>
-    <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.6.10</logback.version>
-    <pcollections.version>6.0.0</pcollections.version>
-    <rocksdb.version>11.14.0</rocksdb.version>
-    <aws-sdk.version>2.61.10</aws-sdk.version>
-    <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <pekko-management.version>1.2.1</pekko-management.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
 
     <maven.test.skip>false</maven.test.skip>
-    <!-- mvn test leaves out the tests with this tag, and mvn verify runs them afterwards. -->
-    <tests.later>slow</tests.later>
-    <slow.skip>${maven.test.skip}</slow.skip>
-    <!-- Tags with executions of their own, which the profiles add. There are few, because each new fork has to warm up. -->
-    <tests.apart>processes,packaged,lincheck</tests.apart>
-    <sim.skip>true</sim.skip>
-    <processes.skip>true</processes.skip>
-    <lincheck.skip>true</lincheck.skip>
-    <!-- More forks than cores, because the tests also wait for timeouts and other processes. -->
-    <tests.forks>3</tests.forks>
-    <format.phase>none</format.phase>
-    <!-- When to copy the jars that only tests of the full tier need. -->
-    <full-tier-jars.phase>none</full-tier-jars.phase>
+    <tests.compile-only>false</tests.compile-only> <!-- Unlike -DskipTests, this still compiles the tests. -->
     <tests.full>false</tests.full>
     <tests.short>false</tests.short>
+    <!-- The tags that no execution runs, and those that have executions of their own. -->
     <tests.excluded>full</tests.excluded>
+    <tests.apart>processes,packaged,lincheck</tests.apart>
+    <tests.apart.skip>true</tests.apart.skip>
+    <sim.skip>true</sim.skip>
+    <!-- More forks than cores, because the tests also wait for timeouts and other processes. -->
+    <tests.forks>3</tests.forks>
     <!-- What the tests print goes to target/test-logs, and to the console only for a failed test. See TestOutput. -->
     <tests.quiet>true</tests.quiet>
     <!-- Most tests are so short that the optimizing compiler would take longer than it saves. -->
@@ -89,32 +79,20 @@
     <tests.timeout-minutes>10</tests.timeout-minutes>
     <!-- The option for JaCoCo's agent, which only the search sets. -->
     <tests.agent/>
-    <junit.version>5.14.5</junit.version>
-    <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.1</archunit.version>
-    <opentelemetry.version>1.69.1</opentelemetry.version>
-    <selenium.version>4.55.0</selenium.version>
-    <snakeyaml.version>2.7</snakeyaml.version>
-    <mariadb.version>4.0.0</mariadb.version>
-    <h2.version>2.6.260</h2.version>
-    <lincheck.version>3.7</lincheck.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-bom_${scala.binary.version}</artifactId>
+        <artifactId>pekko-bom_2.13</artifactId>
         <version>${pekko.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <dependency>
-        <!-- Pekko Management depends on an older version, and Pekko HTTP fails to start with different versions. -->
-        <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-http-spray-json_${scala.binary.version}</artifactId>
-        <version>${pekko-http.version}</version>
-      </dependency>
+      <!-- Pekko Management and the JDBC plugin depend on older versions, which must not mix with the others. -->
+      <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-spray-json_2.13</artifactId><version>${pekko-http.version}</version></dependency>
+      <dependency><groupId>org.scala-lang</groupId><artifactId>scala-reflect</artifactId><version>2.13.18</version></dependency>
       <dependency>
         <!-- Cluster Sharding brings a version of ASM that cannot read the class files of Java 25. Lincheck would then find no race. -->
         <groupId>org.ow2.asm</groupId>
@@ -127,656 +105,73 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- What an application gets with the library. -->
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-      <version>${netty.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-      <version>${jspecify.version}</version>
-    </dependency>
-
-    <!-- The application brings Pekko. Any version named here would mix with its versions of Pekko, Scala and Jackson. -->
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-actor-typed_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-typed_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-query_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-remote_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-serialization-jackson_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-cluster-sharding-typed_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- For RaftLease. -->
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-coordination_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- For RaftProjection. The library needs only its core module; the demo also uses its sources. -->
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-projection-eventsourced_${scala.binary.version}</artifactId>
-      <version>${pekko-projection.version}</version>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- Dependencies of optional features. Applications add them: see docs/reference/dependencies.md. -->
-    <dependency>
-      <!-- For the replicated journal. -->
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-      <version>${rocksdb.version}</version>
-      <optional>true</optional>
-    </dependency>
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-typed_2.13</artifactId><scope>${application.scope}</scope></dependency>
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-remote_2.13</artifactId><scope>${application.scope}</scope></dependency>
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-coordination_2.13</artifactId><scope>${application.scope}</scope></dependency>
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-serialization-jackson_2.13</artifactId><scope>${application.scope}</scope></dependency>
+    <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>6.0.0</version><scope>${application.scope}</scope></dependency>
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>1.87</version><scope>${application.scope}</scope></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>1.6.10</version><scope>${application.scope}</scope></dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
       <version>${netty.version}</version>
       <classifier>linux-x86_64</classifier>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- Reads the private keys of pekko-raft.tls. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-      <version>${bouncycastle.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.pcollections</groupId>
-      <artifactId>pcollections</artifactId>
-      <version>${pcollections.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-http_${scala.binary.version}</artifactId>
-      <version>${pekko-http.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-core</artifactId>
-      <version>${micrometer.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
-      <version>${micrometer.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- For an archive in S3. -->
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>s3</artifactId>
-      <version>${aws-sdk.version}</version>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- For credentials from a role, as on Kubernetes. -->
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sts</artifactId>
-      <version>${aws-sdk.version}</version>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- The JDK's HTTP client replaces those of the SDK, one of which would bring another Netty. -->
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
-      <version>${aws-sdk.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- For the command `migrate`. -->
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <version>${postgresql.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-      <version>${picocli.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- For `migrate from-cassandra`. -->
-      <groupId>org.apache.cassandra</groupId>
-      <artifactId>java-driver-core</artifactId>
-      <version>${cassandra-driver.version}</version>
-      <optional>true</optional>
-      <exclusions>
-        <!-- Serves only the timestamps of writes, and has copyleft licences. -->
-        <exclusion>
-          <groupId>com.github.jnr</groupId>
-          <artifactId>jnr-posix</artifactId>
-        </exclusion>
-        <!-- These would replace the versions that Pekko brings. -->
-        <exclusion>
-          <groupId>com.typesafe</groupId>
-          <artifactId>config</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.reactivestreams</groupId>
-          <artifactId>reactive-streams</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <version>${logback.version}</version>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- Only for the compiler. An application that uses Pekko Management brings it. -->
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-management_${scala.binary.version}</artifactId>
-      <version>${pekko-management.version}</version>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <!-- For BootstrapDecider. Bootstrap's Pekko Discovery is older than our Pekko, which refuses to start with mixed versions. -->
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-management-cluster-bootstrap_${scala.binary.version}</artifactId>
-      <version>${pekko-management.version}</version>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
-      </exclusions>
+      <scope>${application.scope}</scope>
     </dependency>
   </dependencies>
 
-  <profiles>
-    <profile>
-      <!-- What only the tests need. It is active unless -DskipTests is given, which therefore does not download it. -->
-      <id>tests</id>
-      <activation><property><name>skipTests</name><value>!true</value></property></activation>
-      <dependencyManagement>
-        <dependencies>
-          <dependency>
-            <!-- The JDBC journal of the tests depends on an older version than that of Pekko's scala-library. -->
-            <groupId>org.scala-lang</groupId>
-            <artifactId>scala-reflect</artifactId>
-            <version>2.13.18</version>
-          </dependency>
-          <dependency>
-            <groupId>org.junit</groupId>
-            <artifactId>junit-bom</artifactId>
-            <version>${junit.version}</version>
-            <type>pom</type>
-            <scope>import</scope>
-          </dependency>
-        </dependencies>
-      </dependencyManagement>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
-          <version>${pekko-persistence-jdbc.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <!-- Under the LGPL, so no jar of ours contains it. Users pass it to `migrate`. -->
-          <groupId>org.mariadb.jdbc</groupId>
-          <artifactId>mariadb-java-client</artifactId>
-          <version>${mariadb.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-persistence-cassandra_${scala.binary.version}</artifactId>
-          <version>${pekko-persistence-cassandra.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <!-- Cluster Sharding brings it, also for the executable jar. -->
-            <exclusion>
-              <groupId>org.apache.pekko</groupId>
-              <artifactId>pekko-cluster-tools_${scala.binary.version}</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-projection-cassandra_${scala.binary.version}</artifactId>
-          <version>${pekko-projection.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.h2database</groupId>
-          <artifactId>h2</artifactId>
-          <version>${h2.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.junit.jupiter</groupId>
-          <artifactId>junit-jupiter</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.junit.platform</groupId>
-          <artifactId>junit-platform-launcher</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.assertj</groupId>
-          <artifactId>assertj-core</artifactId>
-          <version>${assertj.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.opentelemetry</groupId>
-          <artifactId>opentelemetry-context</artifactId>
-          <version>${opentelemetry.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.tngtech.archunit</groupId>
-          <artifactId>archunit</artifactId>
-          <version>${archunit.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-actor-testkit-typed_${scala.binary.version}</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-persistence-testkit_${scala.binary.version}</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-projection-testkit_${scala.binary.version}</artifactId>
-          <version>${pekko-projection.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-projection-jdbc_${scala.binary.version}</artifactId>
-          <version>${pekko-projection.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.seleniumhq.selenium</groupId>
-          <artifactId>selenium-chrome-driver</artifactId>
-          <version>${selenium.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.seleniumhq.selenium</groupId>
-          <artifactId>selenium-support</artifactId>
-          <version>${selenium.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.yaml</groupId>
-          <artifactId>snakeyaml</artifactId>
-          <version>${snakeyaml.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.jetbrains.lincheck</groupId>
-          <artifactId>lincheck</artifactId>
-          <version>${lincheck.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <!-- Cluster Sharding brings ASM. Lincheck must not change how it is resolved, because the executable jar contains it too. -->
-            <exclusion>
-              <groupId>org.ow2.asm</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
-      <!-- Without their dependencies, the tests can't be compiled either. -->
-      <id>no-tests</id>
-      <activation><property><name>skipTests</name><value>true</value></property></activation>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -Pdemo -DskipTests compiles the library and starts the ticket office. Without -DskipTests, it also downloads the dependencies of the tests. -->
-      <id>demo</id>
-      <properties>
-        <exec.executable>${java.home}/bin/java</exec.executable>
-        <!-- The optimizing compiler would take half of the processor time of the start. -->
-        <exec.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Xms512m -classpath %classpath ${exec.mainClass} demo --sharding --data target/demo</exec.args>
-      </properties>
-      <build>
-        <defaultGoal>compile exec:exec</defaultGoal>
-      </build>
-    </profile>
-    <profile>
-      <!-- mvn -Pfull verify adds mutants, Lincheck, processes, the browser, more seeds, the test of the jars and the check of the format. -->
-      <id>full</id>
-      <properties>
-        <tests.full>true</tests.full>
-        <tests.excluded>nothing</tests.excluded>
-        <tests.later>nothing</tests.later>
-        <slow.skip>true</slow.skip>
-        <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
-        <tests.apart>simulated,processes,packaged,lincheck</tests.apart>
-        <sim.skip>${maven.test.skip}</sim.skip>
-        <processes.skip>${maven.test.skip}</processes.skip>
-        <lincheck.skip>${maven.test.skip}</lincheck.skip>
-        <tests.forks>4</tests.forks>
-        <format.phase>verify</format.phase>
-      </properties>
-    </profile>
-    <profile>
-      <!-- The short form of the full tier, which CI runs. docs/evidence.md says what it leaves out. -->
-      <id>short</id>
-      <properties>
-        <tests.full>true</tests.full>
-        <tests.short>true</tests.short>
-        <tests.excluded>long</tests.excluded>
-        <tests.later>nothing</tests.later>
-        <slow.skip>true</slow.skip>
-        <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
-        <tests.apart>simulated,processes,packaged,lincheck</tests.apart>
-        <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
-        <sim.skip>${maven.test.skip}</sim.skip>
-        <processes.skip>${maven.test.skip}</processes.skip>
-        <lincheck.skip>${maven.test.skip}</lincheck.skip>
-        <tests.forks>4</tests.forks>
-        <format.phase>verify</format.phase>
-      </properties>
-    </profile>
-    <profile>
-      <!-- A test that -Dtest=... names runs whatever its tier, prints to the console, and has no timeout, because it may be a long run. -->
-      <id>named-tests</id>
-      <activation><property><name>test</name></property></activation>
-      <properties>
-        <tests.quiet>false</tests.quiet>
-        <tests.timeout-minutes>0</tests.timeout-minutes>
-        <tests.excluded>nothing</tests.excluded>
-        <tests.later>nothing</tests.later>
-        <slow.skip>true</slow.skip>
-        <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
-        <processes.skip>${maven.test.skip}</processes.skip>
-        <lincheck.skip>${maven.test.skip}</lincheck.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -Pdev test -Dtest=X compiles only the changed files, and not their callers. -->
-      <id>dev</id>
-      <properties>
-        <!-- Despite its name, the plugin's default compiles all files after any change. -->
-        <maven.compiler.useIncrementalCompilation>false</maven.compiler.useIncrementalCompilation>
-        <enforcer.skip>true</enforcer.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -Psearch -Dsim.minutes=M runs all simulations with new seeds, and reports which lines they have executed. -->
-      <id>search</id>
-      <properties>
-        <test>SeedSearch</test>
-        <tests.quiet>false</tests.quiet>
-        <tests.timeout-minutes>0</tests.timeout-minutes>
-        <tests.forks>1</tests.forks>
-        <tests.compiler>-XX:+TieredCompilation</tests.compiler>
-        <jacoco.skip>false</jacoco.skip>
-      </properties>
-      <build>
-        <defaultGoal>test jacoco:report exec:exec@coverage</defaultGoal>
-        <plugins>
-          <plugin>
-            <groupId>org.jacoco</groupId>
-            <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.16</version>
-            <configuration>
-              <propertyName>tests.agent</propertyName>
-              <append>false</append>
-              <!-- The agent ignores the classes of Pekko and the JDK, so these keep their speed. -->
-              <includes><include>io/pekkoraft/**</include></includes>
-              <excludes>
-                <exclude>io/pekkoraft/testkit/**</exclude>
-                <exclude>io/pekkoraft/tool/**</exclude>
-              </excludes>
-              <outputDirectory>${project.build.directory}/search-coverage</outputDirectory>
-            </configuration>
-            <executions>
-              <execution>
-                <id>agent</id>
-                <goals><goal>prepare-agent</goal></goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>coverage</id>
-                <goals><goal>exec</goal></goals>
-                <configuration>
-                  <skip>${jacoco.skip}</skip>
-                  <executable>${project.basedir}/tools/print-coverage</executable>
-                  <arguments><argument>${project.build.directory}/search-coverage/jacoco.csv</argument></arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- The replay of one seed needs no report of its coverage. -->
-      <id>one-seed</id>
-      <activation><property><name>sim.seed</name></property></activation>
-      <properties>
-        <jacoco.skip>true</jacoco.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -Prelease package adds the jar with the Javadoc, and the bill of materials. verify signs them. -->
-      <id>release</id>
-      <properties>
-        <cyclonedx.skip>false</cyclonedx.skip>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <executions>
-              <execution><goals><goal>jar</goal></goals></execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.cyclonedx</groupId>
-            <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.3</version>
-            <configuration>
-              <outputFormat>json</outputFormat>
-              <outputName>${project.build.finalName}-cyclonedx</outputName>
-              <includeProvidedScope>false</includeProvidedScope>
-            </configuration>
-            <executions>
-              <execution>
-                <phase>prepare-package</phase>
-                <goals><goal>makeBom</goal></goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>prune-sbom</id>
-                <phase>package</phase>
-                <goals><goal>exec</goal></goals>
-                <configuration>
-                  <skip>${cyclonedx.skip}</skip>
-                  <executable>${project.basedir}/tools/prune-sbom</executable>
-                  <arguments><argument>${project.build.directory}/${project.build.finalName}-cyclonedx.json</argument></arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-gpg-plugin</artifactId>
-            <version>3.2.8</version>
-            <executions>
-              <execution><goals><goal>sign</goal></goals></execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- mvn verify -Dapi.baseline=JAR compares the public API with that jar. docs/operations/upgrades.md has the rules. -->
-      <id>compatibility</id>
-      <activation><property><name>api.baseline</name></property></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.github.siom79.japicmp</groupId>
-            <artifactId>japicmp-maven-plugin</artifactId>
-            <version>1.1.0</version>
-            <configuration>
-              <oldVersion>
-                <file><path>${api.baseline}</path></file>
-              </oldVersion>
-              <parameter>
-                <onlyModified>true</onlyModified>
-                <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
-                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                <excludes>
-                  <exclude>io.pekkoraft.internal</exclude>
-                  <exclude>io.pekkoraft.admin</exclude>
-                  <exclude>io.pekkoraft.protocol</exclude>
-                  <exclude>io.pekkoraft.store</exclude>
-                  <exclude>io.pekkoraft.tls</exclude>
-                  <exclude>@org.apache.pekko.annotation.InternalApi</exclude>
-                  <exclude>@org.apache.pekko.annotation.ApiMayChange</exclude>
-                </excludes>
-              </parameter>
-            </configuration>
-            <executions>
-              <execution>
-                <id>binary</id>
-                <goals><goal>cmp</goal></goals>
-              </execution>
-              <execution>
-                <!-- Finds new abstract methods in the types that applications implement. -->
-                <id>source</id>
-                <goals><goal>cmp</goal></goals>
-                <configuration>
-                  <parameter>
-                    <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-                    <excludes combine.children="append">
-                      <exclude>@org.apache.pekko.annotation.DoNotInherit</exclude>
-                    </excludes>
-                  </parameter>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
-
   <build>
     <resources>
+      <resource><directory>${project.build.sourceDirectory}/../resources</directory></resource>
       <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <resource><directory>cluster/src/main/resources</directory></resource>
-      <resource><directory>cli/src/main/resources</directory></resource>
-      <resource><directory>.</directory><includes><include>application.conf</include></includes></resource>
-      <resource>
-        <directory>${project.basedir}</directory>
+        <directory>${root}</directory>
         <targetPath>META-INF</targetPath>
-        <includes>
-          <include>LICENSE</include>
-          <include>THIRD-PARTY.md</include>
-        </includes>
+        <includes><include>LICENSE</include><include>THIRD-PARTY.md</include></includes>
       </resource>
     </resources>
+    <pluginManagement>
+      <plugins>
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version></plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.8.1</version>
+          <!-- A goal on the command line runs in every module. -->
+          <configuration><skip>true</skip><executable>java</executable></configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+          <configuration>
+            <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.tool:io.pekkoraft.tool.*</excludePackageNames>
+            <doclint>all,-missing</doclint>
+            <!-- Uses the class path although the jar has a module name, because some Scala jars are not valid modules. -->
+            <legacyMode>true</legacyMode>
+            <bottom>Apache License 2.0</bottom>
+            <notimestamp>true</notimestamp>
+            <quiet>true</quiet>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>3.8.0</version>
-        <executions>
-          <execution>
-            <goals><goal>enforce</goal></goals>
-            <configuration>
-              <rules>
-                <requireJavaVersion><version>[25,)</version></requireJavaVersion>
-                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
+        <inherited>false</inherited>
+        <configuration>
+          <rules>
+            <requireJavaVersion><version>[25,)</version></requireJavaVersion>
+            <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
+          </rules>
+        </configuration>
+        <executions><execution><goals><goal>enforce</goal></goals></execution></executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-resources-plugin</artifactId>
-        <version>3.5.0</version>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
@@ -790,62 +185,28 @@
             <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.basedir}/src/main/java</root>
-                <root>${project.basedir}/cluster/src/main/java</root>
-                <root>${project.basedir}/journal/src/main/java</root>
-                <root>${project.basedir}/cli/src/main/java</root>
-              </compileSourceRoots>
-            </configuration>
-          </execution>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <!-- The process tests run the reference application. Some measurements use the fixtures of the tests. -->
-              <compileSourceRoots>
-                <root>${project.basedir}/src/test/java</root>
-                <root>${project.basedir}/cluster/src/test/java</root>
-                <root>${project.basedir}/journal/src/test/java</root>
-                <root>${project.basedir}/cli/src/test/java</root>
-                <root>${project.basedir}/samples/src/main/java</root>
-                <root>${project.basedir}/bench/measurements</root>
-              </compileSourceRoots>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
         <configuration>
+          <workingDirectory>${root}</workingDirectory>
+          <skipTests>${tests.compile-only}</skipTests>
           <!-- Each mutant has its own copy of many classes, and adds about 2 MiB to the code cache. A full cache turns the compiler off. The other options save about 15 % of the time. -->
           <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
           <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
+          <systemPropertiesFile>${root}/src/test/system.properties</systemPropertiesFile>
           <systemPropertyVariables>
             <tests.full>${tests.full}</tests.full>
             <tests.short>${tests.short}</tests.short>
             <tests.quiet>${tests.quiet}</tests.quiet>
             <tests.timeout-minutes>${tests.timeout-minutes}</tests.timeout-minutes>
-            <!-- Lets JUnit find DefaultTimeout as a service. -->
-            <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
-            <junit.jupiter.extensions.autodetection.include>io.pekkoraft.*</junit.jupiter.extensions.autodetection.include>
-            <!-- Timeouts for expected messages. They are long because a busy machine may be slow. -->
-            <pekko.actor.testkit.typed.single-expect-default>15s</pekko.actor.testkit.typed.single-expect-default>
-            <pekko.actor.testkit.typed.filter-leeway>15s</pekko.actor.testkit.typed.filter-leeway>
-            <pekko.actor.testkit.typed.system-shutdown-default>60s</pekko.actor.testkit.typed.system-shutdown-default>
             <!-- Each fork has its own data directory, because tests in several forks may use the same group names. -->
             <pekko-raft.data-dir>target/data-${surefire.forkNumber}</pekko-raft.data-dir>
-            <!-- The tests store data in the temporary directory, which many systems keep in memory. -->
-            <pekko-raft.placement.allow-ephemeral-storage>on</pekko-raft.placement.allow-ephemeral-storage>
           </systemPropertyVariables>
-          <!-- Tests selected with -Dtest=... may belong to one execution only. -->
+          <!-- Tests selected with -Dtest=... may belong to one module or execution only. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <excludedGroups>${tests.excluded}</excludedGroups>
           <forkCount>2</forkCount>
@@ -856,21 +217,6 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>${tests.later},${tests.apart},${tests.excluded}</excludedGroups>
-              <forkCount>${tests.forks}</forkCount>
-              <systemPropertyVariables>
-                <tests.later>${tests.later}</tests.later>
-              </systemPropertyVariables>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The full tier and -Dtest skip this execution, and run these tests with the others. -->
-            <id>slow</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>slow</groups>
-              <skip>${slow.skip}</skip>
               <excludedGroups>${tests.apart},${tests.excluded}</excludedGroups>
               <forkCount>${tests.forks}</forkCount>
             </configuration>
@@ -892,330 +238,160 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>lincheck</groups>
-              <skip>${lincheck.skip}</skip>
+              <skip>${tests.apart.skip}</skip>
               <forkCount>1</forkCount>
               <includes><include>**/*LincheckTest.java</include></includes>
             </configuration>
           </execution>
-          <execution>
-            <!-- Each of these tests runs a cluster of processes, which keeps two cores busy. -->
-            <id>processes</id>
-            <phase>test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>processes</groups>
-              <skip>${processes.skip}</skip>
-              <forkCount>1</forkCount>
-              <includes><include>io/pekkoraft/process/*Test.java</include></includes>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Tests of target/pekko-raft.jar, which the phase package creates. -->
-            <id>packaged</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>packaged</groups>
-              <skip>${processes.skip}</skip>
-              <forkCount>1</forkCount>
-              <includes><include>**/PackagedTest.java</include></includes>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.11.0</version>
-        <executions>
-          <execution>
-            <!-- SocketsTest also runs nodes on the Netty that an application may bring. -->
-            <id>netty-4.2</id>
-            <phase>process-test-resources</phase>
-            <goals><goal>copy</goal></goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/netty-4.2</outputDirectory>
-              <stripVersion>true</stripVersion>
-              <artifactItems>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-base</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-resolver</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>${netty-4.2.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${netty-4.2.version}</version><classifier>linux-x86_64</classifier></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty-4.2.version}</version></artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The native transport that R2DBC 1.0 brings, which lacks functions that the current Netty calls. -->
-            <id>netty-older-epoll</id>
-            <phase>process-test-resources</phase>
-            <goals><goal>copy</goal></goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/netty-older-epoll</outputDirectory>
-              <artifactItems>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>4.1.112.Final</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>4.1.112.Final</version><classifier>linux-x86_64</classifier></artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- For the processes of the reference application only: with this Discovery, an actor system starts only if pekko.fail-mixed-versions is off. -->
-            <id>sample-lib</id>
-            <phase>${full-tier-jars.phase}</phase>
-            <goals><goal>copy</goal></goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/sample-lib</outputDirectory>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>org.apache.pekko</groupId>
-                  <artifactId>pekko-management-cluster-bootstrap_${scala.binary.version}</artifactId>
-                  <version>${pekko-management.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.pekko</groupId>
-                  <artifactId>pekko-discovery_${scala.binary.version}</artifactId>
-                  <version>1.1.3</version>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- For JdbcSourcesTest and CassandraMigrationTest, which let Akka write tables. The first also passes a driver to migrate. -->
-            <id>jdbc-sources</id>
-            <phase>${full-tier-jars.phase}</phase>
-            <goals><goal>copy</goal></goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/jdbc-sources</outputDirectory>
-              <stripVersion>true</stripVersion>
-              <artifactItems>
-                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-actor_2.13</artifactId><version>2.6.21</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-stream_2.13</artifactId><version>2.6.21</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-protobuf-v3_2.13</artifactId><version>2.6.21</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence_2.13</artifactId><version>2.6.21</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-query_2.13</artifactId><version>2.6.21</version></artifactItem>
-                <artifactItem><groupId>com.lightbend.akka</groupId><artifactId>akka-persistence-jdbc_2.13</artifactId><version>5.1.0</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-cassandra_2.13</artifactId><version>1.0.6</version></artifactItem>
-                <artifactItem><groupId>com.lightbend.akka</groupId><artifactId>akka-stream-alpakka-cassandra_2.13</artifactId><version>2.0.2</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.slick</groupId><artifactId>slick_2.13</artifactId><version>3.3.3</version></artifactItem>
-                <artifactItem><groupId>com.typesafe.slick</groupId><artifactId>slick-hikaricp_2.13</artifactId><version>3.3.3</version></artifactItem>
-                <artifactItem><groupId>com.typesafe</groupId><artifactId>ssl-config-core_2.13</artifactId><version>0.4.3</version></artifactItem>
-                <artifactItem><groupId>org.scala-lang.modules</groupId><artifactId>scala-java8-compat_2.13</artifactId><version>1.0.0</version></artifactItem>
-                <artifactItem><groupId>org.scala-lang.modules</groupId><artifactId>scala-collection-compat_2.13</artifactId><version>2.0.0</version></artifactItem>
-                <artifactItem><groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><version>26.10.0</version></artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- A directory for each dependency in the executable jar, where files of the same name would replace each other. -->
-            <id>licenses</id>
-            <phase>prepare-package</phase>
-            <goals><goal>unpack-dependencies</goal></goals>
-            <configuration>
-              <skip>${executable.skip}</skip>
-              <includeScope>runtime</includeScope>
-              <includes>LICENSE*,NOTICE*,META-INF/*LICENSE*,META-INF/NOTICE*,META-INF/COPYING*,META-INF/DISCLAIMER</includes>
-              <outputDirectory>${project.build.outputDirectory}/META-INF/licenses</outputDirectory>
-              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
-              <stripVersion>true</stripVersion>
-              <stripType>true</stripType>
-              <overWriteReleases>true</overWriteReleases>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.5.1</version>
         <configuration>
-          <!-- Otherwise the jar of the previous build would be used, from which the shade plugin has removed classes. -->
-          <forceCreation>true</forceCreation>
+          <archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive>
         </configuration>
         <executions>
           <execution>
-            <id>default-jar</id>
-            <configuration>
-              <archive>
-                <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
-                <manifestEntries><Automatic-Module-Name>io.pekkoraft</Automatic-Module-Name></manifestEntries>
-              </archive>
-              <excludes>
-                <exclude>io/pekkoraft/testkit/**</exclude>
-                <exclude>simulation.conf</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The simulator, with which applications test their state machines. -->
-            <id>testkit</id>
-            <goals><goal>jar</goal></goals>
-            <configuration>
-              <classifier>testkit</classifier>
-              <archive>
-                <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
-                <manifestEntries><Automatic-Module-Name>io.pekkoraft.testkit</Automatic-Module-Name></manifestEntries>
-              </archive>
-              <includes>
-                <include>io/pekkoraft/testkit/**</include>
-                <include>simulation.conf</include>
-                <include>META-INF/LICENSE</include>
-              </includes>
-            </configuration>
+            <!-- The fixtures for the tests of the higher modules, which Maven resolves even if it skips the tests. -->
+            <id>fixtures</id>
+            <goals><goal>test-jar</goal></goals>
+            <configuration><skip>false</skip></configuration>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.2</version>
-        <executions>
-          <execution>
-            <!-- The executable target/pekko-raft.jar. -->
-            <id>application</id>
-            <phase>package</phase>
-            <goals><goal>shade</goal></goals>
-            <configuration>
-              <skip>${executable.skip}</skip>
-              <outputFile>${project.build.directory}/pekko-raft.jar</outputFile>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <filters>
-                <filter>
-                  <artifact>*:*</artifact>
-                  <excludes>
-                    <exclude>META-INF/*.SF</exclude>
-                    <exclude>META-INF/*.DSA</exclude>
-                    <exclude>META-INF/*.RSA</exclude>
-                    <exclude>META-INF/MANIFEST.MF</exclude>
-                    <exclude>META-INF/DISCLAIMER</exclude>
-                    <exclude>module-info.class</exclude>
-                    <exclude>META-INF/versions/*/module-info.class</exclude>
-                    <exclude>META-INF/io.netty.versions.properties</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Keeps x86-64 and ARM64. The other native libraries would add 59 MB. -->
-                  <artifact>org.rocksdb:rocksdbjni</artifact>
-                  <excludes>
-                    <exclude>librocksdbjni-linux32*</exclude>
-                    <exclude>librocksdbjni-linux-ppc64le*</exclude>
-                    <exclude>librocksdbjni-linux-riscv64*</exclude>
-                    <exclude>librocksdbjni-linux-s390x*</exclude>
-                  </excludes>
-                </filter>
-              </filters>
-              <transformers>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
-                  <resource>reference.conf</resource>
-                </transformer>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
-                  <resource>version.conf</resource>
-                </transformer>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer">
-                  <projectName>Pekko Raft</projectName>
-                  <addHeader>false</addHeader>
-                </transformer>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
-                  <resource>META-INF/LICENSE</resource>
-                  <file>LICENSE</file>
-                </transformer>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <mainClass>io.pekkoraft.tool.cli.Main</mainClass>
-                  <manifestEntries>
-                    <Implementation-Title>Pekko Raft</Implementation-Title>
-                    <Implementation-Version>${project.version}</Implementation-Version>
-                    <Multi-Release>true</Multi-Release>
-                    <!-- RocksDB and Netty load native libraries. -->
-                    <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                  </manifestEntries>
-                </transformer>
-              </transformers>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The library's artifact, without the demos, the command line and their settings. -->
-            <id>library</id>
-            <phase>package</phase>
-            <goals><goal>shade</goal></goals>
-            <configuration>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <artifactSet>
-                <includes><include>${project.groupId}:${project.artifactId}</include></includes>
-              </artifactSet>
-              <filters>
-                <filter>
-                  <artifact>${project.groupId}:${project.artifactId}</artifact>
-                  <excludes>${library.excludes}</excludes>
-                </filter>
-              </filters>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- One jar with the sources of the library and of its test kit, from which IDEs show the Javadoc. -->
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
         <version>3.5.0</version>
-        <executions>
-          <execution>
-            <goals><goal>jar-no-fork</goal></goals>
-            <configuration>
-              <excludes>${library.excludes}</excludes>
-            </configuration>
-          </execution>
-        </executions>
+        <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.12.0</version>
-        <configuration>
-          <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.tool:io.pekkoraft.tool.*</excludePackageNames>
-          <doclint>all,-missing</doclint>
-          <!-- Uses the class path although the jar has a module name, because some Scala jars are not valid modules. -->
-          <legacyMode>true</legacyMode>
-          <bottom>Apache License 2.0</bottom>
-          <notimestamp>true</notimestamp>
-          <quiet>true</quiet>
-          <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <version>3.8.1</version>
-      </plugin>
-      <plugin>
+        <!-- mvn spotless:apply formats all modules. -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.12.0</version>
+        <inherited>false</inherited>
         <configuration>
           <java>
-            <googleJavaFormat>
-              <version>2.0.0</version>
-              <reflowLongStrings>true</reflowLongStrings>
-            </googleJavaFormat>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+              <include>cluster/src/*/java/**/*.java</include>
+              <include>journal/src/*/java/**/*.java</include>
+              <include>cli/src/*/java/**/*.java</include>
+            </includes>
+            <googleJavaFormat><version>2.0.0</version><reflowLongStrings>true</reflowLongStrings></googleJavaFormat>
             <formatAnnotations/>
           </java>
         </configuration>
-        <executions>
-          <!-- The full tier and CI check the format. `mvn spotless:apply` formats the code. -->
-          <execution>
-            <goals><goal>check</goal></goals>
-            <phase>${format.phase}</phase>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- What only the tests need, here and in each module. -DskipTests turns the profile off, and so saves the downloads. -->
+      <id>tests</id>
+      <activation><property><name>skipTests</name><value>!true</value></property></activation>
+      <dependencies>
+        <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.5</version><scope>test</scope></dependency>
+        <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><version>1.14.5</version><scope>test</scope></dependency>
+        <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version><scope>test</scope></dependency>
+        <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-testkit_2.13</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-jdbc_2.13</artifactId><version>${pekko-persistence-jdbc.version}</version><scope>test</scope></dependency>
+        <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.6.260</version><scope>test</scope></dependency>
+        <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-context</artifactId><version>1.69.1</version><scope>test</scope></dependency>
+        <dependency><groupId>org.jetbrains.lincheck</groupId><artifactId>lincheck</artifactId><version>3.7</version><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Without their dependencies, the tests can't be compiled either. -->
+      <id>no-tests</id>
+      <activation><property><name>skipTests</name><value>true</value></property></activation>
+      <properties><maven.test.skip>true</maven.test.skip></properties>
+    </profile>
+    <profile>
+      <!-- mvn -Pdemo -DskipTests compiles the modules and starts the ticket office. See cli/pom.xml. -->
+      <id>demo</id>
+      <build><defaultGoal>compile exec:exec</defaultGoal></build>
+    </profile>
+    <profile>
+      <!-- mvn -Pfull verify adds the slower tests: mutants, Lincheck, processes, the browser, more seeds and the test of the jars. -->
+      <id>full</id>
+      <properties>
+        <tests.full>true</tests.full>
+        <tests.excluded>nothing</tests.excluded>
+        <tests.apart>simulated,processes,packaged,lincheck</tests.apart>
+        <tests.apart.skip>${maven.test.skip}</tests.apart.skip>
+        <sim.skip>${maven.test.skip}</sim.skip>
+        <tests.forks>4</tests.forks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -Pfull,short verify runs the short form of the full tier, as CI does. docs/evidence.md says what it leaves out. -->
+      <id>short</id>
+      <properties>
+        <tests.short>true</tests.short>
+        <tests.excluded>long</tests.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest=... names runs whatever its tier, prints to the console, and has no timeout, because it may be a long run. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <tests.quiet>false</tests.quiet>
+        <tests.timeout-minutes>0</tests.timeout-minutes>
+        <tests.excluded>nothing</tests.excluded>
+        <tests.apart.skip>${maven.test.skip}</tests.apart.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -Pdev test -Dtest=X compiles only the changed files, and not their callers. -->
+      <id>dev</id>
+      <properties>
+        <!-- Despite its name, the plugin's default compiles all files after any change. -->
+        <maven.compiler.useIncrementalCompilation>false</maven.compiler.useIncrementalCompilation>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -Psearch -Dsim.minutes=M runs all simulations with new seeds. See journal/pom.xml. -->
+      <id>search</id>
+      <properties>
+        <test>SeedSearch</test>
+        <tests.quiet>false</tests.quiet>
+        <tests.timeout-minutes>0</tests.timeout-minutes>
+        <tests.forks>1</tests.forks>
+        <tests.compiler>-XX:+TieredCompilation</tests.compiler>
+      </properties>
+      <build><defaultGoal>test</defaultGoal></build>
+    </profile>
+    <profile>
+      <!-- mvn -Prelease package adds the Javadoc and the bills of materials. verify signs all files. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions><execution><goals><goal>jar</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <configuration>
+              <outputFormat>json</outputFormat>
+              <outputName>${project.build.finalName}-cyclonedx</outputName>
+              <includeProvidedScope>false</includeProvidedScope>
+            </configuration>
+            <executions><execution><phase>package</phase><goals><goal>makeBom</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions><execution><goals><goal>sign</goal></goals></execution></executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -50,5 +50,5 @@ jobs:
           name: logs
           path: |
             target/test-logs
-            target/surefire-reports
+            */target/surefire-reports
             target/processes/**/*.log

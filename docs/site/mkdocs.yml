@@ -165,4 +165,5 @@ nav:
           - Migration: docs/internals/decisions/migration.md
       - Running the benchmarks: bench/README.md
       - Figures of earlier versions: bench/history/README.md
+      - Integration with other software: integration/README.md
       - docs/internals/releasing.md

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 /**
  * Marks a test as part of the full tier: the tests that a plain {@code mvn verify} omits because
  * they take too long or need external programs. These tests run with {@code -Pfull}, with {@code
- * -Pshort} (as in CI), or when {@code -Dtest} names them.
+ * -Pfull,short} (as in CI), or when {@code -Dtest} names them.
  */
 @Tag("full")
 @Retention(RetentionPolicy.RUNTIME)

@@ -50,7 +50,8 @@ public final class Interleavings {
     var own = isSwapped ? second : first;
     var other = isSwapped ? first : second;
     // Subclass Thread. On Java 25, Lincheck misses races on objects that a thread reaches only
-    // through its Runnable; see integration/findings/lincheck-misses-race-through-runnable.sh. Keep the
+    // through its Runnable; see integration/findings/lincheck-misses-race-through-runnable.sh. Keep
+    // the
     // declared type, by which Lincheck recognizes the calls of the thread's methods.
     Thread thread =
         new Thread() {

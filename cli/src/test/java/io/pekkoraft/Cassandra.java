@@ -62,7 +62,8 @@ public record Cassandra(int port, Optional<Process> process) implements AutoClos
     if (Integer.getInteger("cassandra.port") != null) {
       return new Cassandra(Integer.getInteger("cassandra.port"), Optional.empty());
     }
-    var agent = Programs.requireFile(JARS.resolve("jamm-0.4.0.jar"), "mvn -f integration/cassandra");
+    var agent =
+        Programs.requireFile(JARS.resolve("jamm-0.4.0.jar"), "mvn -f integration/cassandra");
     var port = FreePorts.next();
     var settings = directory.resolve("cassandra.yaml");
     Files.writeString(settings, SETTINGS.formatted(port, FreePorts.next()));

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * The mutants that {@link MutantTest} runs. All mutants would take too long for CI, so {@code
- * -Pshort} runs one of eight shares. The hash of the commit selects the share, so that successive
- * commits cover all mutants, and a commit always has the same result.
+ * -Pfull,short} runs one of eight shares. The hash of the commit selects the share, so that
+ * successive commits cover all mutants, and a commit always has the same result.
  *
  * @param named a regular expression that must occur in the mutant's name; empty for all mutants
  * @param file a regular expression that must occur in the path of a file that the mutant edits

@@ -13,7 +13,7 @@ import picocli.CommandLine.TypeConversionException;
 /**
  * A system as {@code --systems} names it: {@code BACKEND[@LIBRARY] [JVM-OPTION ...]}.
  *
- * @param library the jar or the classes of Pekko Raft
+ * @param library the one jar of a release up to 0.4.0, or a compiled checkout of a later one
  */
 record Setup(String name, Backend backend, Path library, List<String> jvmOptions) {
   private static final List<String> CLASS_PATH =
@@ -21,7 +21,7 @@ record Setup(String name, Backend backend, Path library, List<String> jvmOptions
 
   private static final String INSTALLED =
       CLASS_PATH.stream()
-          .filter(entry -> entry.contains("/pekko-raft_2.13-"))
+          .filter(entry -> entry.contains("/pekko-raft-core_2.13-"))
           .findFirst()
           .orElseThrow();
 
@@ -45,9 +45,16 @@ record Setup(String name, Backend backend, Path library, List<String> jvmOptions
 
   /** The library replaces the installed one, because their reference.conf would be merged. */
   String classPath() {
-    return CLASS_PATH.stream()
-        .map(entry -> entry.equals(INSTALLED) ? library.toString() : entry)
-        .collect(Collectors.joining(File.pathSeparator));
+    if (library.equals(Path.of(INSTALLED).toAbsolutePath())) {
+      return String.join(File.pathSeparator, CLASS_PATH);
+    }
+    var replacement =
+        Files.isDirectory(library)
+            ? Stream.of("library", "cluster", "journal")
+                .map(module -> library.resolve(module).resolve("target/classes").toString())
+            : Stream.of(library.toString());
+    var others = CLASS_PATH.stream().filter(entry -> !entry.matches(".*/pekko-raft[-a-z]*_2.13-.*"));
+    return Stream.concat(others, replacement).collect(Collectors.joining(File.pathSeparator));
   }
 
   @Override
