@@ -96,7 +96,7 @@ class ShopOperationsTest {
     }
     load.audit();
     var second = directory.resolve("second").toString();
-    cluster.node(3).ctl("backup", second).exits(0);
+    cluster.node(3).ctl("backup", second, "--without-node=n" + victim).exits(0);
     Shell.run("backup", "verify", second).exits(0);
   }
 

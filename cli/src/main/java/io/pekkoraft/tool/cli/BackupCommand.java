@@ -1,19 +1,24 @@
 package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.BackupExclusions;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
 import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.store.javadsl.Backups;
+import java.io.InputStream;
+import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +30,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -107,7 +114,7 @@ final class BackupCommand {
         "Writes a backup to a directory on this machine, while the cluster keeps running.",
         "The backup contains the event store of the whole cluster at one instant, all machine"
             + " groups (started with ClusterRaft), and all plain groups (spawned with RaftGroup)."
-            + " It fails if a group is unavailable."
+            + " It fails if a group is unavailable, or if a node does not report its plain groups."
       })
   static final class Create extends CtlCommand.Subcommand {
     /**
@@ -125,7 +132,59 @@ final class BackupCommand {
         description = "Limits the bandwidth, in MiB per second. Default: ${DEFAULT-VALUE}.")
     private int rate = (int) (Backups.DEFAULT_BYTES_PER_SECOND / MIB);
 
+    @Option(
+        names = "--without-node",
+        paramLabel = "NAME",
+        split = ",",
+        description =
+            "Succeeds even if this node is down or runs release 0.4.0. The backup then lacks the"
+                + " plain groups that run only there.")
+    private List<String> excludedNodes = new ArrayList<>();
+
+    @Option(
+        names = "--without-group",
+        paramLabel = "NAME",
+        split = ",",
+        description = "Leaves this plain group out of the backup.")
+    private List<String> excludedGroups = new ArrayList<>();
+
     @Mixin private ProgressBar progress;
+
+    private InputStream download(Endpoints endpoints) {
+      var query =
+          Stream.concat(
+                  excludedNodes.stream().map(it -> "without-node=" + URLEncoder.encode(it, UTF_8)),
+                  excludedGroups.stream()
+                      .map(it -> "without-group=" + URLEncoder.encode(it, UTF_8)))
+              .collect(Collectors.joining("&"));
+      return endpoints.download(
+          "/raft/backup" + (query.isEmpty() ? "" : "?" + query),
+          BackupNode.MEDIA_TYPE,
+          headers -> {
+            if (headers.firstValue(BackupNode.ALL_NODES_HEADER).isEmpty()) {
+              requireOtherNodesExcluded(endpoints);
+            }
+          });
+    }
+
+    private void requireOtherNodesExcluded(Endpoints endpoints) {
+      var status = endpoints.get(ClusterCommands.PATH, ClusterStatus.class).value();
+      var others =
+          status.nodes().stream()
+              .map(ClusterStatus.Node::name)
+              .filter(it -> !it.equals(status.self()) && !excludedNodes.contains(it))
+              .toList();
+      if (!others.isEmpty()) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            "The node "
+                + status.self()
+                + " runs release 0.4.0, which does not ask the nodes "
+                + others
+                + " for their plain groups. "
+                + BackupExclusions.adviceFor(others));
+      }
+    }
 
     @Override
     public Integer call() {
@@ -134,13 +193,8 @@ final class BackupCommand {
       var backup =
           progress.of(listener ->
               new BackupWriter(directory, (long) rate * MIB, listener, progress::isCancelled)
-                  .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
+                  .write(() -> download(endpoints)));
 
-      if (BackupDirectory.open(directory).format() < BackupNode.FORMAT_WITH_REMOTE_GROUPS) {
-        ctl.warn(
-            "Until the upgrade is finalized, a backup includes only the plain groups of the node"
-                + " that answers.");
-      }
       try {
         ctl.endpoints().post("/raft/backup/complete", backup, BackupInfo.class).value();
       } catch (CommandException e) {

@@ -11,6 +11,7 @@ import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.net.ssl.SSLHandshakeException;
 
@@ -225,6 +227,11 @@ final class Endpoints {
    * @throws CommandException if no node responds, or if a node rejects the request
    */
   InputStream download(String path, String mediaType) {
+    return download(path, mediaType, _ -> {});
+  }
+
+  /** Like {@link #download(String, String)}, but cancels the download if {@code check} throws. */
+  InputStream download(String path, String mediaType, Consumer<HttpHeaders> check) {
     var request = new Request(true, path, new byte[0]);
     var failures = new ArrayList<String>();
     for (var endpoint : endpoints) {
@@ -240,6 +247,12 @@ final class Endpoints {
                             : BodySubscribers.ofByteArray()),
                 Optional.empty());
         if (download.hasBegun()) {
+          try {
+            check.accept(response.http().headers());
+          } catch (RuntimeException e) {
+            download.close();
+            throw e;
+          }
           return download;
         } else if (response.isFromNode()) {
           requireJournal(endpoint, request, response);

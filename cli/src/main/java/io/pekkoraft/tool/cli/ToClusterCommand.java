@@ -10,6 +10,7 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.recovery.backup.BackupExclusions;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
 import io.pekkoraft.store.javadsl.Backups;
@@ -137,7 +138,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     try (var node = MigrationNode.start(ConfigFactory.parseMap(settings).atKey("pekko-raft"))) {
       Node.get(node.system()).ready().toCompletableFuture().join();
       new BackupWriter(backup, Long.MAX_VALUE, listener, () -> false)
-          .write(BackupNode.get(node.system())::stream);
+          .write(() -> BackupNode.get(node.system()).stream(BackupExclusions.NONE));
     }
   }
 }

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.common.pekko.RefusedStart;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.ops.plugin.NodePlugin;
+import io.pekkoraft.internal.recovery.backup.BackupNode;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
@@ -54,6 +55,8 @@ public final class NodeExtension extends ExtensionId<Extension> {
       if (NodeEnvironment.of(system).isReal) {
         PekkoHooks.check(system);
       }
+    } else {
+      BackupNode.serveOnceConnected(system);
     }
     return new Extension() {};
   }

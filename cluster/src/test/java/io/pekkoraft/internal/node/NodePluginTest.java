@@ -23,6 +23,7 @@ import io.pekkoraft.internal.ops.plugin.NodePlugin;
 import io.pekkoraft.internal.ops.plugin.PluginUsage;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.recovery.backup.BackupContributor;
+import io.pekkoraft.internal.recovery.backup.BackupExclusions;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
 import io.pekkoraft.internal.recovery.backup.SampleBackupPart;
@@ -201,7 +202,7 @@ class NodePluginTest {
     assertThat(request("POST", "/raft/other", tooLarge)).contains("The body may have at most");
     assertThat(request("POST", "/raft/sample", tooLarge)).isEqualTo("app");
 
-    try (var backup = BackupNode.get(system).stream()) {
+    try (var backup = BackupNode.get(system).stream(BackupExclusions.NONE)) {
       assertThat(new String(backup.readAllBytes(), ISO_8859_1)).contains("sample content");
     }
   }

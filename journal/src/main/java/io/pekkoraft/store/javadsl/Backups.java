@@ -19,6 +19,7 @@ import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import io.pekkoraft.internal.recovery.archive.SingleBackup;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.BackupExclusions;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
 import io.pekkoraft.internal.recovery.standby.LocalRestore;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -70,7 +72,10 @@ public final class Backups {
   private final ActorSystem<?> system;
   private final BackupNode node;
 
-  private Backups(ActorSystem<?> system) {
+  private final BackupExclusions exclusions;
+
+  private Backups(ActorSystem<?> system, BackupExclusions exclusions) {
+    this.exclusions = exclusions;
     this.system = system;
     this.node = BackupNode.get(system);
   }
@@ -80,7 +85,25 @@ public final class Backups {
    * start any group.
    */
   public static Backups of(ActorSystem<?> system) {
-    return new Backups(requireNonNull(system, "system must not be null"));
+    return new Backups(requireNonNull(system, "system must not be null"), BackupExclusions.NONE);
+  }
+
+  /**
+   * Returns an instance whose backups succeed even if the given nodes do not report their plain
+   * groups, for example because they are down or run release 0.4.0. Such a backup lacks the plain
+   * groups that run only on these nodes. By default, the backup fails and names the nodes.
+   *
+   * @param nodes the names of the nodes, as in that error
+   */
+  public Backups withoutNodes(Set<String> nodes) {
+    requireNonNull(nodes, "nodes must not be null");
+    return new Backups(system, new BackupExclusions(nodes, exclusions.groups()));
+  }
+
+  /** Returns an instance whose backups leave out the plain groups with the given names. */
+  public Backups withoutGroups(Set<String> groups) {
+    requireNonNull(groups, "groups must not be null");
+    return new Backups(system, new BackupExclusions(exclusions.nodes(), groups));
   }
 
   /**
@@ -113,7 +136,8 @@ public final class Backups {
     requireNonNull(progress, "progress must not be null");
     var result = new CompletableFuture<BackupInfo>();
     var writer = new BackupWriter(directory, bytesPerSecond, progress, result::isCancelled);
-    CompletableFuture.supplyAsync(() -> writer.write(node::stream), RaftDispatchers.clients(system))
+    CompletableFuture.supplyAsync(
+            () -> writer.write(() -> node.stream(exclusions)), RaftDispatchers.clients(system))
         .thenCompose(backup -> node.announce(backup).thenApply(done -> backup))
         .whenCompleteAsync(
             (backup, failure) ->

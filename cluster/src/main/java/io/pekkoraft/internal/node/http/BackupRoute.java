@@ -2,8 +2,10 @@ package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.recovery.backup.BackupExclusions;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import java.io.InputStream;
+import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
@@ -11,6 +13,7 @@ import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.japi.function.Creator;
@@ -23,7 +26,8 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
  * reject all changes serves them.
  *
  * <pre>
- *   POST /raft/backup            streams a new backup, as fast as the client reads it
+ *   POST /raft/backup            streams a new backup, as fast as the client reads it; the
+ *                                parameters without-node and without-group may be repeated
  *   POST /raft/backup/complete   reports that the client has stored the whole backup
  * </pre>
  */
@@ -42,8 +46,18 @@ final class BackupRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("backup"),
         () ->
             concat(
-                pathEnd(() -> auditedRead(() -> complete(stream(node::stream)))),
+                pathEnd(() -> auditedRead(() -> extractRequest(this::backup))),
                 path("complete", () -> adminRead(() -> extractRequest(this::announce)))));
+  }
+
+  private Route backup(HttpRequest request) {
+    var query = request.getUri().query();
+    var exclusions =
+        new BackupExclusions(
+            Set.copyOf(query.getAll("without-node")), Set.copyOf(query.getAll("without-group")));
+    return complete(
+        stream(() -> node.stream(exclusions))
+            .addHeader(RawHeader.create(BackupNode.ALL_NODES_HEADER, "true")));
   }
 
   static HttpResponse stream(Creator<InputStream> backup) {

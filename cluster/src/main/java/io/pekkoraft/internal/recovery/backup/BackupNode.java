@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
@@ -13,10 +12,13 @@ import io.pekkoraft.internal.core.transport.node.TypedService;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -32,8 +34,11 @@ public final class BackupNode implements Extension {
   /** The media type with which a backup {@link #stream} is sent over HTTP. */
   public static final String MEDIA_TYPE = "application/vnd.pekko-raft.backup";
 
-  /** The first format version in which a backup includes the plain groups of other nodes. */
-  public static final int FORMAT_WITH_REMOTE_GROUPS = 10;
+  /**
+   * The HTTP header with which a node confirms that its stream covers the plain groups of all
+   * nodes. A node of release 0.4.0 sends only its own.
+   */
+  public static final String ALL_NODES_HEADER = "Raft-Backup-All-Nodes";
 
   private static final ExtensionKey<BackupNode> ID = new ExtensionKey<>(BackupNode::new);
 
@@ -74,6 +79,15 @@ public final class BackupNode implements Extension {
   }
 
   /**
+   * Makes a node that runs only plain groups answer the backups of other nodes, as soon as its
+   * transport has started.
+   */
+  public static void serveOnceConnected(ActorSystem<?> system) {
+    RaftNode.started(system)
+        .thenRun(() -> RaftDispatchers.blocking(system).execute(() -> get(system).service()));
+  }
+
+  /**
    * Includes the cluster's event groups (which store the event store's entities) and machine groups
    * (which run the state machines of {@code ClusterRaft}) in the backups that {@link #stream} takes
    * from now on. This method is called when the placement layer, which decides which nodes hold the
@@ -111,26 +125,16 @@ public final class BackupNode implements Extension {
     return remoteGroups;
   }
 
-  /**
-   * Asks all known nodes for their plain groups, or no node while the upgrade is not finalized. The
-   * result does not fail.
-   *
-   * @param plainFormat the format version that counts if this node runs only plain groups
-   */
-  CompletableFuture<RemotePlainGroups.Survey> surveyPlainGroups(int plainFormat) {
-    if (scope.map(it -> it.placement().formatVersion()).orElse(plainFormat)
-        < FORMAT_WITH_REMOTE_GROUPS) {
-      return CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE);
-    }
-    var members =
-        scope.stream()
-            .flatMap(placed -> placed.placement().roster().values().stream())
-            .map(NodeRoster.Entry::address)
-            .filter(address ->
-                RaftNode.find(system).filter(it -> !it.address().equals(address)).isPresent());
-    var others = Stream.concat(members, otherNodes()).distinct().toList();
+  /** Asks all known nodes for their plain groups; see {@link RemotePlainGroups#survey}. */
+  CompletableFuture<RemotePlainGroups.Survey> surveyPlainGroups(
+      Map<Address, List<RemotePlainGroups.Running>> answers) {
+    var others = new LinkedHashMap<Address, String>();
+    scope.ifPresent(placed ->
+        placed.placement().roster().forEach((name, entry) -> others.put(entry.address(), name)));
+    otherNodes().forEach(address -> others.putIfAbsent(address, RemotePlainGroups.nameOf(address)));
+    RaftNode.find(system).ifPresent(own -> others.remove(own.address()));
     return remoteGroups()
-        .map(it -> it.survey(others))
+        .map(it -> it.survey(others, answers))
         .orElse(CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE));
   }
 
@@ -145,7 +149,7 @@ public final class BackupNode implements Extension {
    */
   public boolean hasPlainGroups() {
     if (isDue(nextSurveyNanos)) {
-      surveyPlainGroups(/* plainFormat= */ 0)
+      surveyPlainGroups(new ConcurrentHashMap<>())
           .thenAccept(it -> othersHavePlainGroups = !it.hosts().isEmpty());
     }
     return othersHavePlainGroups || !BackupSource.plainGroups(system).isEmpty();
@@ -161,12 +165,11 @@ public final class BackupNode implements Extension {
    * Returns a new backup as a stream of {@link BackupFrame}s. The backup starts when the stream is
    * first read. The caller must always close the stream.
    */
-  public InputStream stream() {
+  public InputStream stream(BackupExclusions exclusions) {
     var placed = scope;
+    var search = new PlainGroupSearch(system, this, exclusions);
     return new BackupStream(
-        system,
-        isCancelled ->
-            BackupSource.open(system, this, placed, /* isForArchive= */ false, isCancelled));
+        system, isCancelled -> BackupSource.open(system, this, placed, search, isCancelled));
   }
 
   /**

@@ -97,22 +97,41 @@ public final class BackupSource implements BackupContent {
    * Takes the snapshots and the database checkpoints for a new backup. This method does not block.
    * A failed attempt to take a snapshot or a checkpoint is retried for 20 seconds, after which the
    * result fails with the reason.
-   *
-   * @param isForArchive if true, a machine group's snapshot is retried only for {@link
-   *     #ARCHIVE_PATIENCE}. If all attempts fail, the group is listed as missing in the {@link
-   *     BackupManifest}, and the backup continues. An unavailable machine group must not prevent
-   *     the archive from backing up the event store
    */
-  public static CompletableFuture<BackupSource> open(
+  static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,
       BackupNode node,
       Optional<BackupScope> scope,
+      PlainGroupSearch search,
+      BooleanSupplier isCancelled) {
+    return open(system, node, scope, search, /* isForArchive= */ false, isCancelled);
+  }
+
+  /**
+   * Opens a source for a base backup of the archive. An unavailable machine group must not prevent
+   * the archive from backing up the event store, so its snapshot is retried only for {@link
+   * #ARCHIVE_PATIENCE}. If all attempts fail, the group is listed as missing in the {@link
+   * BackupManifest}, and the backup continues.
+   */
+  public static CompletableFuture<BackupSource> forArchive(
+      ActorSystem<?> system, BackupScope scope, BooleanSupplier isCancelled) {
+    var node = BackupNode.get(system);
+    var search = new PlainGroupSearch(system, node, BackupExclusions.NONE);
+    return open(system, node, Optional.of(scope), search, /* isForArchive= */ true, isCancelled);
+  }
+
+  private static CompletableFuture<BackupSource> open(
+      ActorSystem<?> system,
+      BackupNode node,
+      Optional<BackupScope> scope,
+      PlainGroupSearch search,
       boolean isForArchive,
       BooleanSupplier isCancelled) {
     var source = new BackupSource(system, node, isCancelled);
     return CompletableFuture.runAsync(
-            () -> source.takeSnapshots(scope.isPresent()), RaftDispatchers.clients(system))
-        .thenCompose(done -> node.surveyPlainGroups(source.plainFormat))
+            () -> source.takeSnapshots(scope.isPresent(), search), RaftDispatchers.clients(system))
+        .thenCompose(done -> source.awaitPlacement(scope))
+        .thenCompose(done -> isForArchive ? search.findForArchive() : search.find(isCancelled))
         .thenCompose(source::fetchPlainGroups)
         .thenCompose(done ->
             scope
@@ -145,7 +164,7 @@ public final class BackupSource implements BackupContent {
     return new LocalSnapshots(system).groups().stream().filter(it -> isWanted(system, it)).toList();
   }
 
-  private static boolean isWanted(ActorSystem<?> system, String group) {
+  static boolean isWanted(ActorSystem<?> system, String group) {
     var excluded = system.settings().config().getStringList(RemotePlainGroups.EXCLUDED);
     return isPlain(system, group) && !excluded.contains(group);
   }
@@ -158,7 +177,7 @@ public final class BackupSource implements BackupContent {
    * Takes a snapshot of each plain group on this node. This method blocks if there are any plain
    * groups.
    */
-  private void takeSnapshots(boolean hasPlacement) {
+  private void takeSnapshots(boolean hasPlacement, PlainGroupSearch search) {
     var local = new LocalSnapshots(system);
     var names = local.groups();
     if (!hasPlacement && (names.contains(PlacementTable.GROUP) || hasPlacedData())) {
@@ -167,37 +186,30 @@ public final class BackupSource implements BackupContent {
     } else if (!hasPlacement && names.isEmpty()) {
       throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
-    plainGroups(system).forEach(name -> takeSnapshot(local, name));
+    plainGroups(system).stream()
+        .filter(search::isWanted)
+        .forEach(name -> takeSnapshot(local, name));
+  }
+
+  /** Waits until this node knows the nodes of the cluster, which it must ask for their groups. */
+  private CompletableFuture<Done> awaitPlacement(Optional<BackupScope> scope) {
+    return BackupRetries.patiently(
+        () -> {
+          scope.map(BackupScope::placement).ifPresent(BackupScope::requirePlaced);
+          return CompletableFuture.completedFuture(Done.done());
+        },
+        SystemClock.of(system),
+        isCancelled);
   }
 
   /** Adds the plain groups that have no peer on this node, one group at a time. */
-  private CompletableFuture<Void> fetchPlainGroups(RemotePlainGroups.Survey survey) {
+  private CompletableFuture<Void> fetchPlainGroups(Map<String, List<Address>> hosts) {
     var own = plainGroups.stream().map(BackupManifest.PlainGroup::name).toList();
-    for (var name : survey.ambiguous()) {
-      if (isWanted(system, name)) {
-        throw RemotePlainGroups.missing(
-            name, "Different nodes run different groups of this name. Give each its own name.");
-      }
-    }
-    for (var name : node.lastPlainGroups()) {
-      var isFound = own.contains(name) || survey.hosts().containsKey(name);
-      if (!isFound && isWanted(system, name)) {
-        var silent = survey.silent().stream().map(Address::hostPort).toList();
-        throw RemotePlainGroups.missing(
-            name,
-            "The last backup had the group, but no node reports it now."
-                + (silent.isEmpty()
-                    ? ""
-                    : " These nodes do not answer: " + String.join(", ", silent) + "."));
-      }
-    }
     var previous = CompletableFuture.<Void>completedFuture(null);
-    for (var name : survey.hosts().keySet()) {
-      if (!own.contains(name) && isWanted(system, name)) {
+    for (var name : hosts.keySet()) {
+      if (!own.contains(name)) {
         previous =
-            previous
-                .thenCompose(done -> fetch(name, survey.hosts().get(name)))
-                .thenAccept(fetched::add);
+            previous.thenCompose(done -> fetch(name, hosts.get(name))).thenAccept(fetched::add);
       }
     }
     return previous;
@@ -266,7 +278,6 @@ public final class BackupSource implements BackupContent {
   }
 
   private static CompletableFuture<List<String>> machineGroups(BackupScope data) {
-    BackupScope.requirePlaced(data.placement());
     return data.placement().machines().servingNow().toCompletableFuture();
   }
 

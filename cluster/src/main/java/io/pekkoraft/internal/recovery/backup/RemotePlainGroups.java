@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -65,10 +66,10 @@ final class RemotePlainGroups {
    *
    * @param hosts the nodes that run each group, by the group's name
    * @param ambiguous the names under which different nodes run different groups
-   * @param silent the nodes that have not answered
+   * @param silent the names of the nodes that have not answered
    */
   record Survey(
-      SortedMap<String, List<Address>> hosts, Set<String> ambiguous, List<Address> silent) {
+      SortedMap<String, List<Address>> hosts, Set<String> ambiguous, List<String> silent) {
     static final Survey NONE = new Survey(new TreeMap<>(), Set.of(), List.of());
   }
 
@@ -115,21 +116,27 @@ final class RemotePlainGroups {
         });
   }
 
-  /** Asks this node and {@code others} for their plain groups. The result does not fail. */
-  CompletableFuture<Survey> survey(List<Address> others) {
-    var nodes = Stream.concat(Stream.of(node.address()), others.stream()).toList();
-    return CompletionStages.all(nodes.stream().map(this::ask).toList())
-        .thenApply(answers -> {
+  /**
+   * Asks this node and {@code others} for their plain groups. The result does not fail.
+   *
+   * @param others the name of each node
+   * @param answers receives the answers. A node that has an earlier answer in this thread-safe map
+   *     does not count as silent
+   */
+  CompletableFuture<Survey> survey(
+      Map<Address, String> others, Map<Address, List<Running>> answers) {
+    var nodes = Stream.concat(Stream.of(node.address()), others.keySet().stream()).toList();
+    return CompletionStages.all(nodes.stream().map(host -> ask(host, answers)).toList())
+        .thenApply(_ -> {
           var hosts = new TreeMap<String, List<Address>>();
           var ids = new HashMap<String, Long>();
           var ambiguous = new TreeSet<String>();
-          var silent = new ArrayList<Address>();
-          for (var index = 0; index < nodes.size(); index++) {
-            var host = nodes.get(index);
-            if (answers.get(index).isEmpty()) {
-              silent.add(host);
+          var silent = new ArrayList<String>();
+          for (var host : nodes) {
+            if (!answers.containsKey(host)) {
+              silent.add(others.getOrDefault(host, nameOf(host)));
             }
-            for (var group : answers.get(index).orElse(List.of())) {
+            for (var group : answers.getOrDefault(host, List.of())) {
               hosts.computeIfAbsent(group.name(), _ -> new ArrayList<>()).add(host);
               if (group.id() != GroupId.NONE.value()
                   && ids.computeIfAbsent(group.name(), _ -> group.id()) != group.id()) {
@@ -141,14 +148,20 @@ final class RemotePlainGroups {
         });
   }
 
-  private CompletableFuture<Optional<List<Running>>> ask(Address host) {
-    if (!host.equals(node.address()) && !node.isReachable(host)) {
-      return CompletableFuture.completedFuture(Optional.empty());
+  /** Returns the name of a node that is not a member of the cluster. */
+  static String nameOf(Address host) {
+    return host.getHost().orElseThrow() + ":" + host.getPort().orElseThrow();
+  }
+
+  /** Returns true if the node has answered. Release 0.4.0 replies that it has no such service. */
+  private CompletableFuture<Boolean> ask(Address host, Map<Address, List<Running>> answers) {
+    if (!node.isReachable(host)) {
+      return CompletableFuture.completedFuture(false);
     }
     return lists
         .call(Optional.of(host), new Empty(), LIST_TIMEOUT)
-        .thenApply(groups -> Optional.of(List.of(groups)))
-        .exceptionally(_ -> Optional.empty());
+        .thenAccept(groups -> answers.put(host, List.of(groups)))
+        .handle((_, failure) -> failure == null);
   }
 
   /** Fetches a snapshot from the first of {@code hosts} that provides one. */
@@ -186,7 +199,9 @@ final class RemotePlainGroups {
             + group
             + " can't be backed up. "
             + reason
-            + " To back up the cluster without that group, set "
+            + " To back up the cluster without that group, add --without-group "
+            + group
+            + " to `ctl backup`, or set "
             + EXCLUDED
             + " = [\""
             + group

@@ -483,11 +483,7 @@ final class RunningCluster implements ArchivedCluster {
 
   @Override
   public CompletableFuture<? extends BackupContent> openCut() {
-    return BackupSource.open(
-        system,
-        BackupNode.get(system),
-        Optional.of(new BackupScope(data.placement(), data.machines(), Optional.of(data))),
-        /* isForArchive= */ true,
-        () -> !isArchiver());
+    var scope = new BackupScope(data.placement(), data.machines(), Optional.of(data));
+    return BackupSource.forArchive(system, scope, () -> !isArchiver());
   }
 }

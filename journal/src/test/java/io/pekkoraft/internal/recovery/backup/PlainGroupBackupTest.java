@@ -121,6 +121,18 @@ class PlainGroupBackupTest {
   }
 
   @Test
+  @DisplayName("a backup has the other group of a member's node, which never uses backups itself")
+  void groupOfOtherNode() throws Exception {
+    await(start("a", "b").get(0).propose(new SumMachine.Add(1)));
+    var other = RaftGroup.spawn(systems.get(1), "other", PeerId.setOf("p1"), SumMachine::new);
+    await(other.propose(new SumMachine.Add(1)));
+
+    var backup = await(Backups.of(systems.get(0)).create(directory.resolve("backup")));
+
+    assertThat(backup.plainGroups()).containsExactly("sum", "other");
+  }
+
+  @Test
   @DisplayName("a node that has an event store, but has only started a plain group, refuses")
   void storeNotStarted() throws Exception {
     await(start("a").get(0).propose(new SumMachine.Add(1)));

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -24,7 +25,10 @@ public final class SimulatedBackupStream {
   public static CompletableFuture<byte[]> read(ActorSystem<?> system) {
     var node = BackupNode.get(system);
 
-    return BackupSource.open(system, node, node.scope(), /* isForArchive= */ false, () -> false)
+    // Simulated nodes run no plain groups, so the operator tolerates every node that is down.
+    var nodes = node.scope().map(it -> it.placement().roster().keySet()).orElse(Set.of());
+    var search = new PlainGroupSearch(system, node, new BackupExclusions(nodes, Set.of()));
+    return BackupSource.open(system, node, node.scope(), search, () -> false)
         .thenCompose(source -> new SimulatedBackupStream(source).readAll());
   }
 

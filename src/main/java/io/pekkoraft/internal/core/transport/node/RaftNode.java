@@ -78,6 +78,11 @@ import scala.concurrent.ExecutionContextExecutor;
 public final class RaftNode implements Extension {
   private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
 
+  private record Start(CompletableFuture<Done> done) implements Extension {}
+
+  private static final ExtensionKey<Start> START =
+      new ExtensionKey<>(_ -> new Start(new CompletableFuture<>()));
+
   /**
    * How often a node that is shutting down checks whether it has answered all requests. The first
    * check is also delayed by this interval, so that requests that are still in transit can arrive.
@@ -171,6 +176,7 @@ public final class RaftNode implements Extension {
         ANNOUNCEMENT_CLEANUP_INTERVAL,
         peerAddresses::forgetSilentPeers,
         dispatcher);
+    START.apply(system).done().complete(Done.done());
   }
 
   private void tick() {
@@ -339,6 +345,14 @@ public final class RaftNode implements Extension {
   /** Returns the extension of the actor system, or empty if it has not been started. */
   public static Optional<RaftNode> find(ActorSystem<?> system) {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+  }
+
+  /**
+   * Returns a stage that completes when the extension starts, without starting it. A callback may
+   * run within the extension's constructor, so it must call {@link #get} on another thread.
+   */
+  public static CompletionStage<Done> started(ActorSystem<?> system) {
+    return START.apply(system).done().minimalCompletionStage();
   }
 
   /** Returns the address at which other nodes reach this node. */
