@@ -156,6 +156,95 @@
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
           </configuration>
         </plugin>
+        <plugin>
+          <artifactId>maven-compiler-plugin</artifactId>
+          <version>3.16.0</version>
+          <configuration>
+            <parameters>true</parameters>
+            <showWarnings>true</showWarnings>
+            <compilerArgs>
+              <!-- "serial" would report lambdas in packages whose name contains "internal". -->
+              <arg>-Xlint:all,-serial</arg>
+              <!-- A link in a comment must lead to something that exists. -->
+              <arg>-Xdoclint:reference/private</arg>
+              <arg>-Werror</arg>
+            </compilerArgs>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-surefire-plugin</artifactId>
+          <version>3.7.0</version>
+          <configuration>
+            <workingDirectory>${root}</workingDirectory>
+            <skipTests>${tests.compile-only}</skipTests>
+            <!-- Each mutant has its own copy of many classes, and adds about 2 MiB to the code cache. A full cache turns the compiler off. The other options save about 15 % of the time. -->
+            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
+            <trimStackTrace>false</trimStackTrace>
+            <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
+            <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
+            <systemPropertiesFile>${root}/src/test/system.properties</systemPropertiesFile>
+            <systemPropertyVariables>
+              <tests.full>${tests.full}</tests.full>
+              <tests.short>${tests.short}</tests.short>
+              <tests.quiet>${tests.quiet}</tests.quiet>
+              <tests.timeout-minutes>${tests.timeout-minutes}</tests.timeout-minutes>
+              <!-- Each fork has its own data directory, because tests in several forks may use the same group names. -->
+              <pekko-raft.data-dir>target/data-${surefire.forkNumber}</pekko-raft.data-dir>
+            </systemPropertyVariables>
+            <!-- Tests selected with -Dtest=... may belong to one module or execution only. -->
+            <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+            <excludedGroups>${tests.excluded}</excludedGroups>
+            <forkCount>2</forkCount>
+            <!-- Runs the longest tests early, so that all forks end at about the same time. -->
+            <runOrder>alphabetical</runOrder>
+          </configuration>
+          <executions>
+            <execution>
+              <id>default-test</id>
+              <configuration>
+                <excludedGroups>${tests.apart},${tests.excluded}</excludedGroups>
+                <forkCount>${tests.forks}</forkCount>
+              </configuration>
+            </execution>
+            <execution>
+              <!-- Simulations run in virtual time and use one core each. -->
+              <id>simulated</id>
+              <phase>test</phase>
+              <goals><goal>test</goal></goals>
+              <configuration>
+                <groups>simulated</groups>
+                <skip>${sim.skip}</skip>
+              </configuration>
+            </execution>
+            <execution>
+              <!-- Lincheck attaches an agent that rewrites classes, also those of the JDK, so no other test may share its JVM. -->
+              <id>lincheck</id>
+              <phase>test</phase>
+              <goals><goal>test</goal></goals>
+              <configuration>
+                <groups>lincheck</groups>
+                <skip>${tests.apart.skip}</skip>
+                <forkCount>1</forkCount>
+                <includes><include>**/*LincheckTest.java</include></includes>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-jar-plugin</artifactId>
+          <version>3.5.1</version>
+          <configuration>
+            <archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive>
+          </configuration>
+          <executions>
+            <execution>
+              <!-- For the tests of the higher modules. Maven resolves this jar even with -Dmaven.test.skip. -->
+              <id>fixtures</id>
+              <goals><goal>test-jar</goal></goals>
+              <configuration><skip>${skipTests}</skip></configuration>
+            </execution>
+          </executions>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
@@ -170,95 +259,6 @@
           </rules>
         </configuration>
         <executions><execution><goals><goal>enforce</goal></goals></execution></executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.16.0</version>
-        <configuration>
-          <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <!-- "serial" would report lambdas in packages whose name contains "internal". -->
-            <arg>-Xlint:all,-serial</arg>
-            <!-- A link in a comment must lead to something that exists. -->
-            <arg>-Xdoclint:reference/private</arg>
-            <arg>-Werror</arg>
-          </compilerArgs>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.7.0</version>
-        <configuration>
-          <workingDirectory>${root}</workingDirectory>
-          <skipTests>${tests.compile-only}</skipTests>
-          <!-- Each mutant has its own copy of many classes, and adds about 2 MiB to the code cache. A full cache turns the compiler off. The other options save about 15 % of the time. -->
-          <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
-          <trimStackTrace>false</trimStackTrace>
-          <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
-          <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
-          <systemPropertiesFile>${root}/src/test/system.properties</systemPropertiesFile>
-          <systemPropertyVariables>
-            <tests.full>${tests.full}</tests.full>
-            <tests.short>${tests.short}</tests.short>
-            <tests.quiet>${tests.quiet}</tests.quiet>
-            <tests.timeout-minutes>${tests.timeout-minutes}</tests.timeout-minutes>
-            <!-- Each fork has its own data directory, because tests in several forks may use the same group names. -->
-            <pekko-raft.data-dir>target/data-${surefire.forkNumber}</pekko-raft.data-dir>
-          </systemPropertyVariables>
-          <!-- Tests selected with -Dtest=... may belong to one module or execution only. -->
-          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-          <excludedGroups>${tests.excluded}</excludedGroups>
-          <forkCount>2</forkCount>
-          <!-- Runs the longest tests early, so that all forks end at about the same time. -->
-          <runOrder>alphabetical</runOrder>
-        </configuration>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludedGroups>${tests.apart},${tests.excluded}</excludedGroups>
-              <forkCount>${tests.forks}</forkCount>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Simulations run in virtual time and use one core each. -->
-            <id>simulated</id>
-            <phase>test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>simulated</groups>
-              <skip>${sim.skip}</skip>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Lincheck attaches an agent that rewrites classes, also those of the JDK, so no other test may share its JVM. -->
-            <id>lincheck</id>
-            <phase>test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>lincheck</groups>
-              <skip>${tests.apart.skip}</skip>
-              <forkCount>1</forkCount>
-              <includes><include>**/*LincheckTest.java</include></includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <version>3.5.1</version>
-        <configuration>
-          <archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive>
-        </configuration>
-        <executions>
-          <execution>
-            <!-- The fixtures for the tests of the higher modules, which Maven resolves even if it skips the tests. -->
-            <id>fixtures</id>
-            <goals><goal>test-jar</goal></goals>
-            <configuration><skip>false</skip></configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-source-plugin</artifactId>

@@ -23,6 +23,29 @@
     <selenium.version>4.55.0</selenium.version>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- The Cassandra driver would bring older versions of these. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-api</artifactId>
+        <version>2.0.20</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hdrhistogram</groupId>
+        <artifactId>HdrHistogram</artifactId>
+        <version>2.2.2</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>io.pekkoraft</groupId>
@@ -99,6 +122,10 @@
         </exclusion>
         <!-- These would replace the versions that Pekko brings. -->
         <exclusion>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>com.typesafe</groupId>
           <artifactId>config</artifactId>
         </exclusion>
@@ -107,27 +134,6 @@
           <artifactId>reactive-streams</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.pekkoraft</groupId>
-      <artifactId>pekko-raft-core_2.13</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.pekkoraft</groupId>
-      <artifactId>pekko-raft-cluster_2.13</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.pekkoraft</groupId>
-      <artifactId>pekko-raft-journal_2.13</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 
@@ -356,6 +362,27 @@
       <activation><property><name>skipTests</name><value>!true</value></property></activation>
       <dependencies>
         <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-core_2.13</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-cluster_2.13</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-journal_2.13</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>org.apache.pekko</groupId>
           <artifactId>pekko-projection-testkit_2.13</artifactId>
           <version>${pekko-projection.version}</version>
@@ -364,12 +391,6 @@
         <dependency>
           <groupId>org.apache.pekko</groupId>
           <artifactId>pekko-projection-jdbc_2.13</artifactId>
-          <version>${pekko-projection.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-projection-cassandra_2.13</artifactId>
           <version>${pekko-projection.version}</version>
           <scope>test</scope>
         </dependency>
@@ -385,6 +406,12 @@
               <artifactId>pekko-cluster-tools_2.13</artifactId>
             </exclusion>
           </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-projection-cassandra_2.13</artifactId>
+          <version>${pekko-projection.version}</version>
+          <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>org.apache.pekko</groupId>

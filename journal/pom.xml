@@ -66,20 +66,6 @@
       <version>${aws-sdk.version}</version>
       <scope>${application.scope}</scope>
     </dependency>
-    <dependency>
-      <groupId>io.pekkoraft</groupId>
-      <artifactId>pekko-raft-core_2.13</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.pekkoraft</groupId>
-      <artifactId>pekko-raft-cluster_2.13</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <profiles>
@@ -87,6 +73,20 @@
       <id>tests</id>
       <activation><property><name>skipTests</name><value>!true</value></property></activation>
       <dependencies>
+        <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-core_2.13</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-cluster_2.13</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>org.apache.pekko</groupId>
           <artifactId>pekko-projection-testkit_2.13</artifactId>
