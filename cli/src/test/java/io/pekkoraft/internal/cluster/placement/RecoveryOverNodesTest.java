@@ -189,6 +189,30 @@ class RecoveryOverNodesTest {
   }
 
   @Test
+  @DisplayName("a recovery is refused until the node has a new archive location")
+  void formerArchive() throws Exception {
+    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 1")) {
+      nodes.configure(ClusterNodes.LONG_LEASE);
+      nodes.configure(
+          "pekko-raft.archive { interval = 200ms, location = \"%s\" }"
+              .formatted(directory.resolve("archive")));
+      nodes.startThree();
+      nodes.initAll();
+      var backups = RaftStore.get(nodes.system("n3")).backups();
+      awaitUntil(() -> backups.archive().orElseThrow().newest().isPresent());
+      awaitDataDirs(admin(nodes, "n3"), 3);
+      nodes.kill("n1");
+      nodes.kill("n2");
+      awaitPlan(admin(nodes, "n3"), Set.of("n1", "n2"), it -> !it.eventGroups().isEmpty());
+
+      var outcome = Shell.run("recover", "-e", endpointOf(nodes, "n3"), "n1", "n2", "--yes");
+
+      assertThat(outcome.exits(1).err())
+          .contains("pekko-raft.archive.location =", "Nothing was changed");
+    }
+  }
+
+  @Test
   @DisplayName(
       "when all journals have lost their ends, the groups continue with the newer data of the event"
           + " store")

@@ -395,8 +395,12 @@ public final class Promotion {
           "The former cluster has just been opened again. The standby continues to follow the"
               + " archive.");
     }
+    // If a later erasure could still succeed, the nodes must remove all deleted data.
     var isComplete = claim.isPresent() && closesErasures(claim.get().promotion());
-    var erasure = losses.isEmpty() ? lastErasure(isComplete) : Optional.<Long>empty();
+    var erasure =
+        losses.isEmpty()
+            ? lastErasure().map(segment -> isComplete ? segment : Long.MAX_VALUE)
+            : Optional.<Long>empty();
     var own = decisionFor(choice, losses, Optional.of(takeover), erasure);
     decision = coordination.decide(own);
     return decision.cluster().id().equals(own.cluster().id());
@@ -424,16 +428,13 @@ public final class Promotion {
    * <p>The number comes from a note that the former cluster leaves in the archive. If the note is
    * missing or unreadable, or its number may be too low, the result is {@code Long.MAX_VALUE},
    * which makes the nodes remove all deleted data from their files.
-   *
-   * @param isComplete false if a later erasure could still succeed
    */
-  private Optional<Long> lastErasure(boolean isComplete) {
+  private Optional<Long> lastErasure() {
     return ifReadable(() ->
             OperatorNotes.ofErasures(archive)
                 .confirmNewest()
                 .map(OperatorNotes.Note::segmentAtMost))
         .flatMap(note -> note)
-        .filter(_ -> isComplete)
         .or(() -> Optional.of(Long.MAX_VALUE));
   }
 
