@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
  *     to reveal it
  * @param edits the changes that make the mistake
  */
-record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed, List<Edit> edits) {
+record Mutant(
+    String name, String brokenRule, SeededScenario scenario, long firstSeed, List<Edit> edits) {
   /**
    * Replaces code in one file.
    *
@@ -49,7 +50,7 @@ record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed,
     }
   }
 
-  static Mutant mutant(String name, String brokenRule, Scenario scenario, Edit... edits) {
+  static Mutant mutant(String name, String brokenRule, SeededScenario scenario, Edit... edits) {
     return new Mutant(name, brokenRule, scenario, 1, List.of(edits));
   }
 

@@ -39,24 +39,22 @@ final class MutantLoader extends ClassLoader {
   private static final StandardJavaFileManager FILE_MANAGER =
       COMPILER.getStandardFileManager(null, null, null);
 
-  private static final PackageDependencies PACKAGES =
-      PackageDependencies.of(
-          FILE_MANAGER,
-          "internal.core.raft.follower",
-          "internal.store",
-          "internal.projection",
-          "internal.recovery.archive",
-          "testkit",
-          "mutants");
+  private static final PackageDependencies PACKAGES = new PackageDependencies(FILE_MANAGER);
 
   private final Map<String, byte[]> mutatedClasses;
   private final Set<String> redefinedPackages;
 
   MutantLoader(Mutant mutant) {
     super(MutantLoader.class.getClassLoader());
-    var patched = mutant.patched();
-    mutatedClasses = patched.isEmpty() ? Map.of() : compile(mutant.name(), patched);
-    redefinedPackages = PACKAGES.dependentsOf(mutatedClasses.keySet());
+    mutatedClasses = compile(mutant.name(), mutant.patched());
+    redefinedPackages =
+        PACKAGES.dependentsOf(mutatedClasses.keySet(), entryPoints(mutant.scenario()));
+  }
+
+  private static List<String> entryPoints(SeededScenario scenario) {
+    return scenario.body() instanceof UnitTests tests
+        ? List.of(UnitTests.class.getName(), tests.className())
+        : List.of(scenario.getClass().getName());
   }
 
   @Override

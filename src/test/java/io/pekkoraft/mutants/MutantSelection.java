@@ -1,15 +1,19 @@
 package io.pekkoraft.mutants;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
 
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -27,7 +31,13 @@ record MutantSelection(String named, String file, String listClass, Share share)
   private static final String COMMAND = "mvn test -Dtest=MutantTest";
   private static final int SHARES_IN_CI = 8;
 
-  /** Every {@code count}th mutant, beginning with the {@code number}th. Numbers begin at 1. */
+  /**
+   * Shares consist of batches of mutants that have the same scenario, because one run of the
+   * unchanged source serves a whole batch. The limit keeps the shares similar in duration.
+   */
+  private static final int BATCH_SIZE = 5;
+
+  /** Every {@code count}th batch, beginning with the {@code number}th. Numbers begin at 1. */
   record Share(int number, int count) {
     static final Share ALL = new Share(1, 1);
 
@@ -85,38 +95,38 @@ record MutantSelection(String named, String file, String listClass, Share share)
     return Integer.toHexString(Mutants.all().map(Mutant::patched).toList().hashCode());
   }
 
-  List<Mutant> mutants() {
-    var hasName = Pattern.compile(named).asPredicate();
-    var hasPath = Pattern.compile(file).asPredicate();
-    var matching =
-        listed()
-            .filter(mutant -> hasName.test(mutant.name()))
-            .filter(mutant ->
-                mutant.edits().stream().anyMatch(edit -> hasPath.test(edit.file().toString())))
+  /** The selected mutants among those that these classes list. */
+  List<Mutant> mutants(Stream<Class<?>> lists) {
+    var batches =
+        matching(lists)
+            .collect(groupingBy(Mutant::scenario, LinkedHashMap::new, toList()))
+            .values()
+            .stream()
+            .flatMap(ofScenario -> ofScenario.stream().gather(Gatherers.windowFixed(BATCH_SIZE)))
             .toList();
-    return IntStream.iterate(share.number() - 1, i -> i < matching.size(), i -> i + share.count())
-        .mapToObj(matching::get)
+    return IntStream.iterate(share.number() - 1, i -> i < batches.size(), i -> i + share.count())
+        .mapToObj(batches::get)
+        .flatMap(List::stream)
         .toList();
   }
 
-  private Stream<Mutant> listed() {
-    if (listClass.isEmpty()) {
-      return Mutants.all();
-    }
-    try {
-      var type = Class.forName(Mutants.class.getPackageName() + "." + listClass);
-      return ((Stream<?>) type.getDeclaredMethod("all").invoke(null)).map(Mutant.class::cast);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalArgumentException(
-          "-Dmutants.class must name a class like ReadMutants, but is " + listClass, e);
-    }
+  /** The mutants of all shares that pass the filters. */
+  Stream<Mutant> matching(Stream<Class<?>> lists) {
+    var hasName = Pattern.compile(named).asPredicate();
+    var hasPath = Pattern.compile(file).asPredicate();
+    return lists
+        .filter(list -> listClass.isEmpty() || list.getSimpleName().equals(listClass))
+        .flatMap(Mutants::in)
+        .filter(mutant -> hasName.test(mutant.name()))
+        .filter(mutant ->
+            mutant.edits().stream().anyMatch(edit -> hasPath.test(edit.file().toString())));
   }
 
-  /** Each share has a file of its own, so that several shares can run at the same time. */
-  Path reportFile() {
+  /** Each module and share has a file of its own, so that several can run at the same time. */
+  Path reportFile(Class<?> test) {
     var suffix =
         share.equals(Share.ALL) ? "" : "-%d-of-%d".formatted(share.number(), share.count());
-    return Path.of("target", "mutants" + suffix + ".md");
+    return Mutants.location(test).resolveSibling("mutants" + suffix + ".md");
   }
 
   /** The command that runs the same mutants again. */

@@ -27,9 +27,24 @@ class MutantSelectionTest {
     var run =
         IntStream.range(0, 8)
             .mapToObj(digit -> select("tests.short", "true", "abc" + digit))
-            .flatMap(selection -> selection.mutants().stream());
+            .flatMap(selection -> selection.mutants(Mutants.lists()).stream());
 
     assertThat(names(run)).containsExactlyInAnyOrderElementsOf(names(Mutants.all()));
+  }
+
+  @Test
+  @DisplayName(
+      "the few mutants of a scenario are in one share, which runs the unchanged source once")
+  void keepsScenarioTogether() {
+    var sharesOfScenario =
+        IntStream.rangeClosed(1, 8)
+            .mapToObj(number -> select("mutants.share", number + "/8", "").mutants(Mutants.lists()))
+            .filter(share ->
+                share.stream().anyMatch(mutant -> mutant.scenario() == Scenario.NO_MAJORITY));
+
+    assertThat(Mutants.all().filter(mutant -> mutant.scenario() == Scenario.NO_MAJORITY))
+        .hasSizeGreaterThan(1);
+    assertThat(sharesOfScenario).hasSize(1);
   }
 
   @Test
@@ -45,9 +60,9 @@ class MutantSelectionTest {
   @DisplayName(
       "mutants can be selected by the class that lists them, and by the file that they edit")
   void filters() {
-    assertThat(names(select("mutants.class", "ReadMutants", "").mutants().stream()))
+    assertThat(names(select("mutants.class", "ReadMutants", "").mutants(Mutants.lists()).stream()))
         .isEqualTo(names(ReadMutants.all()));
-    assertThat(select("mutants.file", "/Follower.java", "").mutants())
+    assertThat(select("mutants.file", "/Follower.java", "").mutants(Mutants.lists()))
         .isNotEmpty()
         .allMatch(
             mutant -> mutant.edits().stream().anyMatch(edit -> edit.type().equals("Follower")));

@@ -10,8 +10,10 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.JavaFileManager;
@@ -20,59 +22,74 @@ import javax.tools.JavaFileObject.Kind;
 
 /** The dependencies between the packages of this library, read from the compiled classes. */
 final class PackageDependencies {
-  private static final Pattern CLASS_NAME = Pattern.compile("(io/pekkoraft(?:/[a-z]+)*)/[A-Z]");
+  /** Also matches the name of a class in a string, such as a configuration. */
+  private static final Pattern CLASS_NAME = Pattern.compile("io[/.]pekkoraft[/.][\\w/.$]+");
 
-  /** For each package, the packages that depend on it. Names have slashes, as in class files. */
-  private final Map<String, Set<String>> directDependents = new HashMap<>();
+  private final Map<String, JavaFileObject> classFiles = new HashMap<>();
+  private final Map<String, Set<String>> usedClasses = new HashMap<>();
+  private final List<String> mainClasses;
 
-  private PackageDependencies() {}
-
-  /**
-   * Reads the dependencies of the main classes on the class path, and of the test classes in or
-   * below {@code testPackages}, which are relative to {@code io.pekkoraft}.
-   */
-  static PackageDependencies of(JavaFileManager files, String... testPackages) {
-    var dependencies = new PackageDependencies();
-    var prefixes = Stream.of(testPackages).map(name -> "io.pekkoraft." + name + ".").toList();
+  /** Lists the classes on the class path, whose entries may be directories or jars. */
+  PackageDependencies(JavaFileManager files) {
     try {
       for (var file : files.list(CLASS_PATH, "io.pekkoraft", Set.of(Kind.CLASS), true)) {
-        var name = files.inferBinaryName(CLASS_PATH, file);
-        if (SourceFiles.isMainClass(name) || prefixes.stream().anyMatch(name::startsWith)) {
-          dependencies.add(name, file);
-        }
+        classFiles.putIfAbsent(files.inferBinaryName(CLASS_PATH, file), file);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return dependencies;
+    mainClasses = classFiles.keySet().stream().filter(SourceFiles::isMainClass).toList();
   }
 
-  private void add(String className, JavaFileObject file) {
-    try (var in = file.openInputStream()) {
+  private Set<String> usedBy(String className) {
+    return usedClasses.computeIfAbsent(className, this::readUsedClasses);
+  }
+
+  private Set<String> readUsedClasses(String className) {
+    try (var in = classFiles.get(className).openInputStream()) {
       // A class file stores ASCII class names as plain bytes, so a text search finds them.
       var constants = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
-      var names =
-          CLASS_NAME.matcher(constants).results().map(name -> name.group(1)).collect(toSet());
-      var dependent = packageOf(className).replace('.', '/');
-      names.forEach(
-          used -> directDependents.computeIfAbsent(used, name -> new HashSet<>()).add(dependent));
+      return CLASS_NAME
+          .matcher(constants)
+          .results()
+          .map(name -> name.group().replace('/', '.'))
+          .filter(classFiles::containsKey)
+          .collect(toSet());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** The packages of {@code classes}, and all that depend on them directly or indirectly. */
-  Set<String> dependentsOf(Collection<String> classes) {
-    var dependents = new HashSet<String>();
-    var toVisit = new ArrayDeque<String>();
-    classes.forEach(name -> toVisit.add(packageOf(name).replace('.', '/')));
-    while (!toVisit.isEmpty()) {
-      var used = toVisit.remove();
-      if (dependents.add(used)) {
-        toVisit.addAll(directDependents.getOrDefault(used, Set.of()));
+  /**
+   * The packages of {@code classes}, and all that depend on them directly or indirectly.
+   *
+   * <p>Tests share their packages with the main classes, and most packages have a test that depends
+   * on many others. Of the test classes, only those count that {@code entryPoints} can reach.
+   */
+  Set<String> dependentsOf(Collection<String> classes, List<String> entryPoints) {
+    var directDependents = new HashMap<String, Set<String>>();
+    for (var user :
+        closure(Stream.concat(mainClasses.stream(), entryPoints.stream()), this::usedBy)) {
+      var dependent = packageOf(user);
+      for (var used : usedBy(user)) {
+        directDependents.computeIfAbsent(packageOf(used), _ -> new HashSet<>()).add(dependent);
       }
     }
-    return dependents.stream().map(name -> name.replace('/', '.')).collect(toSet());
+    return closure(
+        classes.stream().map(PackageDependencies::packageOf),
+        used -> directDependents.getOrDefault(used, Set.of()));
+  }
+
+  private static Set<String> closure(Stream<String> start, Function<String, Set<String>> next) {
+    var found = new HashSet<String>();
+    var toVisit = new ArrayDeque<>(start.toList());
+    while (!toVisit.isEmpty()) {
+      var name = toVisit.remove();
+      if (found.add(name)) {
+        toVisit.addAll(next.apply(name));
+      }
+    }
+    return found;
   }
 
   static String packageOf(String className) {

@@ -1,48 +1,55 @@
 package io.pekkoraft.mutants;
 
 import io.pekkoraft.testkit.Watchdog;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.LongFunction;
+import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Runs scenarios against the mutated classes of one {@link Mutant}. */
+/** Runs the scenario of one {@link Mutant}, against the mutated or the unchanged classes. */
 final class ScenarioRunner {
   private final Mutant mutant;
-  private final MutantLoader loader;
-  private final Map<String, LongFunction<String>> scenarios = new TreeMap<>();
+  private final ClassLoader loader;
+  private final LongFunction<String> scenario;
 
-  ScenarioRunner(Mutant mutant) {
+  private ScenarioRunner(Mutant mutant, ClassLoader loader) {
     this.mutant = mutant;
-    loader = new MutantLoader(mutant);
-    try {
-      for (var scenario : loader.loadClass(Scenario.class.getName()).getEnumConstants()) {
-        @SuppressWarnings("unchecked") // Every loader defines Scenario with this type.
-        var function = (LongFunction<String>) scenario;
-        scenarios.put(((Enum<?>) scenario).name(), function);
-      }
-    } catch (ClassNotFoundException e) {
-      throw new IllegalStateException(e);
-    }
+    this.loader = loader;
+    var constant =
+        ReflectionSupport.tryToLoadClass(mutant.scenario().getClass().getName(), loader)
+            .andThenTry(type -> type.getDeclaredField(mutant.scenario().toString()))
+            .andThen(field -> ReflectionSupport.tryToReadFieldValue(field, null))
+            .getOrThrow(IllegalStateException::new);
+    @SuppressWarnings("unchecked") // Every loader defines the enum with this type.
+    var function = (LongFunction<String>) constant;
+    scenario = function;
+  }
+
+  static ScenarioRunner mutated(Mutant mutant) {
+    return new ScenarioRunner(mutant, new MutantLoader(mutant));
+  }
+
+  static ScenarioRunner unchanged(Mutant mutant) {
+    return new ScenarioRunner(mutant, ScenarioRunner.class.getClassLoader());
   }
 
   /**
    * Runs the scenario with this seed. Returns the message of the violated rule, or null if the
    * scenario passes.
    */
-  String run(Scenario scenario, long seed) {
+  String run(long seed) {
     var thread = Thread.currentThread();
     var previousLoader = thread.getContextClassLoader();
     // Pekko uses the context class loader for the classes that its configuration names.
     thread.setContextClassLoader(loader);
     try {
       var subject =
-          "The scenario %s with the seed %d and the mutant \"%s\". Repeat it with: %s"
+          "The scenario %s with the seed %d %s the mutant \"%s\". Repeat it with: %s"
               .formatted(
-                  scenario,
+                  mutant.scenario(),
                   seed,
+                  loader instanceof MutantLoader ? "and" : "and without",
                   mutant,
                   MutantSelection.commandFor(mutant) + " -Dmutants.from=" + seed);
-      return Watchdog.runSeed(subject, () -> scenarios.get(scenario.name()).apply(seed));
+      return Watchdog.runSeed(subject, () -> scenario.apply(seed));
     } finally {
       thread.setContextClassLoader(previousLoader);
     }

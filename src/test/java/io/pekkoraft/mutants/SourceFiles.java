@@ -1,12 +1,12 @@
 package io.pekkoraft.mutants;
 
+import static java.util.stream.Collectors.toMap;
+
+import io.pekkoraft.Repository;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /** Finds the source file of a main class, in whichever module it is. */
@@ -17,18 +17,13 @@ final class SourceFiles {
   private SourceFiles() {}
 
   private static Map<String, Path> index() {
-    var index = new HashMap<String, Path>();
-    for (var module : List.of("", "cluster", "journal")) {
-      var root = Path.of(module, "src/main/java");
-      try (var files = Files.walk(root)) {
-        files
-            .filter(file -> file.toString().endsWith(".java"))
-            .forEach(file -> index.put(className(root.relativize(file)), file));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    try {
+      return Repository.sources("src/main/java").stream()
+          .filter(file -> !file.endsWith("package-info.java"))
+          .collect(toMap(SourceFiles::className, file -> file));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return index;
   }
 
   /**
@@ -52,6 +47,8 @@ final class SourceFiles {
   }
 
   private static String className(Path file) {
-    return file.toString().replaceFirst("\\.java$", "").replace(File.separatorChar, '.');
+    return file.toString()
+        .replace(File.separatorChar, '.')
+        .replaceAll("^.*src\\.main\\.java\\.|\\.java$", "");
   }
 }

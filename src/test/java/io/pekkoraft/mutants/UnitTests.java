@@ -25,23 +25,33 @@ import org.junit.platform.commons.support.ReflectionSupport;
  *     selects a nested class, and {@code #method} selects one test
  */
 record UnitTests(String selector) implements LongConsumer {
-  @Override
-  public void accept(long seed) {
+  String className() {
+    return "io.pekkoraft.internal." + selector.split("#")[0];
+  }
+
+  private Class<?> type() {
+    return ReflectionSupport.tryToLoadClass(
+            className(), Thread.currentThread().getContextClassLoader())
+        .getOrThrow(IllegalStateException::new);
+  }
+
+  List<Method> tests() {
     var classAndMethod = selector.split("#");
-    var type =
-        ReflectionSupport.tryToLoadClass(
-                "io.pekkoraft.internal." + classAndMethod[0],
-                Thread.currentThread().getContextClassLoader())
-            .getOrThrow(IllegalStateException::new);
     var tests =
-        methods(type, Test.class).stream()
+        methods(type(), Test.class).stream()
             .filter(test -> test.getParameterCount() == 0)
             .filter(test -> classAndMethod.length == 1 || test.getName().equals(classAndMethod[1]))
             .toList();
     if (tests.isEmpty()) {
       throw new IllegalStateException("No test matches " + selector);
     }
-    for (var test : tests) {
+    return tests;
+  }
+
+  @Override
+  public void accept(long seed) {
+    var type = type();
+    for (var test : tests()) {
       var instance = newInstance(type);
       injectTempDirs(instance);
       try {

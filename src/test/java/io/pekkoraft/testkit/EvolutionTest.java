@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
@@ -270,18 +269,6 @@ class EvolutionTest {
     assertThat(examples)
         .isNotEmpty()
         .allSatisfy(example -> assertThat(normalizeWhitespace(tests)).contains(example));
-  }
-
-  @Test
-  @DisplayName("the settings of a cluster node supply serializers, but its store is not opened")
-  void settingsOfNode(@TempDir Path data) {
-    var node =
-        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
-            .withFallback(ConfigFactory.load("pekko-raft"));
-
-    Evolution.of(new Orders()).withConfig(node).record(recorded, new Add(1));
-
-    assertThat(data).isEmptyDirectory();
   }
 
   /** Reminds of an order after a delay that depends on the version. */

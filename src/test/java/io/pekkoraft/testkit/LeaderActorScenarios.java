@@ -11,8 +11,8 @@ import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.internal.cluster.placement.plan.LeaderPlanner;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -190,6 +191,17 @@ public final class LeaderActorScenarios {
    * With every other seed, the actor fails only after a timeout that is longer than the backoff.
    */
   public static void failsOnPreferredLeader(long seed) {
+    failsOnPreferredLeader(
+        seed,
+        peer ->
+            peer.problems().stream()
+                .noneMatch(it -> it.kind() == Problem.Kind.LEADER_ACTOR_FAILING));
+  }
+
+  /**
+   * @param canTakeOver must reject the peer on which the actor fails, and accept the other peers
+   */
+  static void failsOnPreferredLeader(long seed, Predicate<Explanation> canTakeOver) {
     var preferred = PeerId.of("p1");
     Simulation.of(Alarms::new)
         .seed(seed)
@@ -211,7 +223,7 @@ public final class LeaderActorScenarios {
               .asString()
               .contains("\"export\"", "5 times", "no database");
           assertThat(cluster.peers())
-              .filteredOn(peer -> !LeaderPlanner.canTakeOver(cluster.explain(peer).orElseThrow()))
+              .filteredOn(peer -> !canTakeOver.test(cluster.explain(peer).orElseThrow()))
               .containsExactly(preferred);
 
           cluster.admin().transfer(cluster.awaitLeader(), Optional.empty());

@@ -195,19 +195,4 @@ class SimulationTest {
         .isEqualTo(application.withoutPath("pekko.actor.provider"));
     assertThat(NodeConfig.serialization(ConfigFactory.empty()).isEmpty()).isTrue();
   }
-
-  @Test
-  @DisplayName("a serializer finds its own settings, even if others lack a variable")
-  void settingsOfSerializers() {
-    var application =
-        ConfigFactory.parseString(
-            """
-            include "pekko-raft"
-            pekko-raft.data-dir = ${NO_SUCH_VARIABLE}
-            database.password = ${NO_SUCH_VARIABLE}
-            own-serializer.buffer = 64
-            """);
-    assertThat(NodeConfig.serialization(application).resolve().getInt("own-serializer.buffer"))
-        .isEqualTo(64);
-  }
 }

@@ -22,42 +22,42 @@ final class MoveMutants {
         mutant(
             "the placement group does not follow the only group",
             ONE_QUORUM,
-            Scenario.MOVE_PLANS,
+            ClusterScenario.MOVE_PLANS,
             edit("MovePlanner", ".or(this::follow)", "")),
         mutant(
             "the placement group moves while the only group is copied",
             ONE_QUORUM,
-            Scenario.MOVE_PLANS,
+            ClusterScenario.MOVE_PLANS,
             edit("MovePlanner", "&& !(follows(group) && hasMove(FIRST_GROUP))", "")),
         mutant(
             "a move promotes a learner that has not caught up",
             AVAILABLE,
-            Scenario.MOVE_STEPS,
+            ClusterScenario.MOVE_STEPS,
             edit("ReplicaMove", "|| !target.hasCaughtUp()", "")),
         mutant(
             "a move removes the leader",
             AVAILABLE,
-            Scenario.MOVE_STEPS,
+            ClusterScenario.MOVE_STEPS,
             edit("ReplicaMove", "return new TransferLeadership();", "")),
         mutant(
             "a move leaves half of the voters without the data",
             AVAILABLE,
-            Scenario.MOVE_STEPS,
+            ClusterScenario.MOVE_STEPS,
             edit("ReplicaMove", "2 * sound > remaining.size()", "2 * sound >= remaining.size()")),
         mutant(
             "a move keeps its source in the group",
             TABLE,
-            Scenario.MOVE_STEPS,
+            ClusterScenario.MOVE_STEPS,
             edit("ReplicaMove", "change = change.remove(sourcePeer());", "")),
         mutant(
             "a deposed driver repeats a move that has ended",
             TABLE,
-            Scenario.MOVE_STEPS,
+            ClusterScenario.MOVE_STEPS,
             edit("ReplicaMove", "moves.contains(move) ? step : WAIT", "step")),
         mutant(
             "a move believes a deposed leader",
             TABLE,
-            Scenario.MOVE_STEPS,
+            ClusterScenario.MOVE_STEPS,
             edit("ReplicaMove", ".filter(committed -> isCurrent(committed, statuses))", "")));
   }
 }

@@ -24,33 +24,33 @@ final class ArchiveMutants {
         mutant(
             "the archive trusts all times",
             PREFIX,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit("TrustedTimes", "if (!write.time().isTrusted() ||", "if ("),
             edit("TrustedTimes", "if (!began.isTrusted())", "if (false)")),
         mutant(
             "a machine set takes the first folder that seems unused",
             PREFIX,
-            Scenario.MACHINE_SETS,
+            JournalScenario.MACHINE_SETS,
             edit("MachineSetUploader", "!countedIn.equals(Optional.of(generation))", "true")),
         mutant(
             "a machine set that has failed leaves a gap",
             PREFIX,
-            Scenario.MACHINE_SETS,
+            JournalScenario.MACHINE_SETS,
             edit("MachineSetUploader", "unconfirmedManifest = Optional.of(manifest);", "")),
         mutant(
             "a machine set under a missing mount counts as stored",
             PREFIX,
-            Scenario.MACHINE_SETS,
+            JournalScenario.MACHINE_SETS,
             edit("MachineSetUploader", "!archive.has(generation)", "false")),
         mutant(
             "the archive ignores the uncertain time of a write",
             PREFIX,
-            Scenario.ARCHIVE_TIMES,
+            JournalScenario.ARCHIVE_TIMES,
             edit("TrustedTimes", "if (!write.time().isTrusted() ||", "if (")),
         mutant(
             "a restore to a time takes the rest of its segment",
             PREFIX,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit(
                 "RestorePlanner",
                 "|| write.time().millis() > millis + TrustedTimes.SKEW_MILLIS",
@@ -59,12 +59,12 @@ final class ArchiveMutants {
         mutant(
             "a restore to a time stops before its segment",
             PREFIX,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit("RestorePlanner", "else if (write.time().millis() <= millis)", "else if (false)")),
         mutant(
             "a restore lacks an event at its own timestamp",
             PREFIX,
-            Scenario.ARCHIVE_TIMES,
+            JournalScenario.ARCHIVE_TIMES,
             edit(
                 "RestorePlanner",
                 "write.time().millis() <= millis",
@@ -72,17 +72,17 @@ final class ArchiveMutants {
         mutant(
             "the time in which no node ran is trusted",
             PREFIX,
-            Scenario.ARCHIVE_TIMES,
+            JournalScenario.ARCHIVE_TIMES,
             edit("TrustedTimes", "return wasObserved ||", "return true ||")),
         mutant(
             "a revoked time range stays trusted",
             PREFIX,
-            Scenario.ARCHIVE_TIMES,
+            JournalScenario.ARCHIVE_TIMES,
             edit("UploadPlanner", "clock.revokedRange()", "Optional.empty()")),
         mutant(
             "a write that commits slowly counts as a step back",
             RECOVERS,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit(
                 "TrustedTimes",
                 "isBeforeEndOfOpenRange(millis + MAX_COMMIT_MILLIS)",
@@ -90,7 +90,7 @@ final class ArchiveMutants {
         mutant(
             "expiry goes by the wall clock",
             STAYS,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit(
                 "UploadPlanner",
                 "times, elapsed.take())",
@@ -98,12 +98,12 @@ final class ArchiveMutants {
         mutant(
             "expiry trusts a leap of the monotonic clock",
             STAYS,
-            Scenario.ARCHIVE_TIMES,
+            JournalScenario.ARCHIVE_TIMES,
             edit("ElapsedTime", "Math.min(now - tickedNanos, maxTickNanos)", "now - tickedNanos")),
         mutant(
             "an empty location is taken for a new archive",
             STAYS,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit(
                 "OwnershipCheck",
                 "checkNothingLost(found, lastSeen).or(() -> foreignHistory)",
@@ -111,42 +111,42 @@ final class ArchiveMutants {
         mutant(
             "a deposed archiver offers its segment",
             STAYS,
-            Scenario.ARCHIVE_LOCATION,
+            JournalScenario.ARCHIVE_LOCATION,
             edit("Archiver", "!archive.isNewest(own.generation)", "false")),
         mutant(
             "a failed upload is repeated with other content",
             STAYS,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit("Archiver", "own.unconfirmed = Optional.of(upload);", "")),
         mutant(
             "a segment is not read back",
             STAYS,
-            Scenario.ARCHIVE_LOCATION,
+            JournalScenario.ARCHIVE_LOCATION,
             edit("Archiver", "() -> readBack(upload.catalog(), own.catalog)", "() -> {}")),
         mutant(
             "a base backup is not read back",
             STAYS,
-            Scenario.ARCHIVE_REQUESTS,
+            JournalScenario.ARCHIVE_REQUESTS,
             edit("BaseUpload", "return size < 0 ? addToCatalog()", "return true ? addToCatalog()")),
         mutant(
             "a repeated upload counts as caught up",
             CAUGHT_UP,
-            Scenario.ARCHIVE_REQUESTS,
+            JournalScenario.ARCHIVE_REQUESTS,
             edit("Archiver", "!isRetry && !upload.isPartial()", "!upload.isPartial()")),
         mutant(
             "a round that is under way counts as caught up",
             CAUGHT_UP,
-            Scenario.ARCHIVE_REQUESTS,
+            JournalScenario.ARCHIVE_REQUESTS,
             edit("Archiver", "awaitingNextRound.add(result);", "awaitingThisRound.add(result);")),
         mutant(
             "a change of the catalog counts as recorded with any segment",
             CAUGHT_UP,
-            Scenario.ARCHIVE_REQUESTS,
+            JournalScenario.ARCHIVE_REQUESTS,
             edit("Archiver", "for (; plannedChanges > 0;", "for (; !changes.isEmpty();")),
         mutant(
             "a node trims its backlog without a confirmed segment",
             STAYS,
-            Scenario.ARCHIVE_FAILOVER,
+            JournalScenario.ARCHIVE_FAILOVER,
             edit(
                 "Archiver",
                 "followArchiver(all);",
@@ -155,17 +155,17 @@ final class ArchiveMutants {
         mutant(
             "a survey takes the replica that has applied least",
             PREFIX,
-            Scenario.ARCHIVE_REQUESTS,
+            JournalScenario.ARCHIVE_REQUESTS,
             edit("RunningCluster", "Collections.max(positions,", "Collections.min(positions,")),
         mutant(
             "expiry does not wait for the retention",
             STAYS,
-            Scenario.ARCHIVE_EXPIRY,
+            JournalScenario.ARCHIVE_EXPIRY,
             edit("ArchiveExpiry", ">= retention.toMillis()", ">= 0")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,
-            Scenario.ARCHIVE,
+            JournalScenario.ARCHIVE,
             edit(
                 "Archive",
                 "return store.size(object).isPresent();",
@@ -174,37 +174,37 @@ final class ArchiveMutants {
         mutant(
             "a copy under other paths needs no override",
             HISTORY,
-            Scenario.ARCHIVE_LOCATION,
+            JournalScenario.ARCHIVE_LOCATION,
             edit("OwnershipCheck", "moved == 0 || moved < stayed", "true")),
         mutant(
             "a copy does not wait for the original",
             HISTORY,
-            Scenario.ARCHIVE_LOCATION,
+            JournalScenario.ARCHIVE_LOCATION,
             edit("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
         mutant(
             "the drill does not read the restored records",
             DRILL,
-            Scenario.DRILL,
+            JournalScenario.DRILL,
             edit("ScratchRestore", "Exporter.readAll(handle, share -> advance(0));", "")),
         mutant(
             "an interrupted drill stores its result",
             DRILL,
-            Scenario.DRILL,
+            JournalScenario.DRILL,
             edit("ScratchRestore", "advance(0);\n    store(report", "store(report")),
         mutant(
             "a failed drill requests no base backup",
             DRILL,
-            Scenario.DRILL,
+            JournalScenario.DRILL,
             edit("DrillReportTask", "recorded.withBaseRequestedIn(own.number())", "recorded")),
         mutant(
             "the archiver reads only the newest report of a drill",
             DRILL,
-            Scenario.DRILL,
+            JournalScenario.DRILL,
             edit("DrillReportTask", "number > 0;", "number > 0 && number == last;")),
         mutant(
             "a base that has failed its drill replaces the older ones",
             DRILL,
-            Scenario.DRILL,
+            JournalScenario.DRILL,
             edit("ArchiveExpiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
   }
 }

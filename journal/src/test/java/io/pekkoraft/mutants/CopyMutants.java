@@ -24,17 +24,17 @@ final class CopyMutants {
         mutant(
             "a copied file is used without its checksum",
             EXACT,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(UNFINISHED, "checksum.value() != file.checksum()", "false")),
         mutant(
             "a copied file is not synced",
             EXACT,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(UNFINISHED, "files.sync(unfinished);", "")),
         mutant(
             "a copy resumes by the names of its files",
             EXACT,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(
                 UNFINISHED,
                 "file.name() + \".\" + file.size() + \".\" + Integer.toHexString(file.checksum())",
@@ -42,7 +42,7 @@ final class CopyMutants {
         mutant(
             "a copy keeps a checkpoint whose batches continue another history",
             EXACT,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(
                 "CheckpointService",
                 "after.after(page.batches()).digest() != page.digest()",
@@ -50,37 +50,37 @@ final class CopyMutants {
         mutant(
             "a source keeps a table that a copy has found damaged",
             EXACT,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(HOLDER, "replicaOf(handle).files().verify(file);", "")),
         mutant(
             "a snapshot is installed before the copied batches are durable",
             "thesis §5.2",
-            Scenario.CRASH_AFTER_COPY,
+            JournalScenario.CRASH_AFTER_COPY,
             edit("SnapshotWriter", "diskState.get().flush();", "")),
         mutant(
             "a copy begins again with each new leader",
             RESUME,
-            Scenario.LONG_COPY,
+            JournalScenario.LONG_COPY,
             edit(COPY, "var former = earlier.get().peer();", "var former = leader;")),
         mutant(
             "a copy waits forever for a lost source",
             RESUME,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(COPY, "failure.isPresent() && !former.equals(leader)", "false")),
         mutant(
             "a source hides that it has not retained its batches",
             RESUME,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(HOLDER, "lastBatch > request.after().batch()", "false")),
         mutant(
             "a leader goes on offering the snapshot with which a copy began",
             BOUNDED,
-            Scenario.MOVING_OFFER,
+            JournalScenario.MOVING_OFFER,
             edit("LeaderSnapshots", "copying.forEach(this::offerNewest);", "")),
         mutant(
             "a checkpoint outlives its lease",
             BOUNDED,
-            Scenario.COPIES,
+            JournalScenario.COPIES,
             edit(
                 "CheckpointLeases",
                 "clock.nanoTime() - leases.get(handle).expiryNanos() > 0",

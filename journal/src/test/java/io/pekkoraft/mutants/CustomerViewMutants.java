@@ -28,43 +28,43 @@ final class CustomerViewMutants {
         mutant(
             "customers: the order of a source is not verified",
             EXACT,
-            Scenario.BACKLOG_OF_TWO_TYPES,
+            JournalScenario.BACKLOG_OF_TWO_TYPES,
             edit(ORDER, "requireNoQueryBehind(offset); var last", "var last"),
             edit(ORDER, "verifyEarlierOffset(offset); }", "}")),
         mutant(
             "customers: readers get a view whose instance is rejected",
             EXACT,
-            Scenario.PARTLY_REJECTED_VIEW,
+            JournalScenario.PARTLY_REJECTED_VIEW,
             edit("RejectionRules", "if (!rejections.isEmpty())", "if (false)")),
         mutant(
             "customers: an erased entity is a gap for a new view",
             HONEST,
-            Scenario.VIEWS_AFTER_ERASURE,
+            JournalScenario.VIEWS_AFTER_ERASURE,
             edit("DeletionRules", "request.isRemoval()", "false")),
         mutant(
             "customers: an erasure succeeds although a view has skipped the last event",
             ERASED,
-            Scenario.SKIPPED_LAST_EVENT,
+            JournalScenario.SKIPPED_LAST_EVENT,
             edit("RemainingRows", "build.skips().count() == 0", "true")),
         mutant(
             "customers: a table does not lack the events of a release without it",
             ERASED,
-            Scenario.ERASURE_DURING_ROLLOUT,
+            JournalScenario.ERASURE_DURING_ROLLOUT,
             edit("CommitRules", "transaction.tables().isEmpty()", "true")),
         mutant(
             "customers: a wait passes a skipped earlier event",
             OWN_WRITE,
-            Scenario.WAITS_BEHIND_LOST_EVENTS,
+            JournalScenario.WAITS_BEHIND_LOST_EVENTS,
             edit("WaitGoal", ".orElse(0L) <= upTo()", ".orElse(0L) == upTo()")),
         mutant(
             "customers: a wait passes earlier events in an accepted gap",
             OWN_WRITE,
-            Scenario.WAITS_BEHIND_LOST_EVENTS,
+            JournalScenario.WAITS_BEHIND_LOST_EVENTS,
             edit(WAIT_RULES, "state.gap().acceptedTo() > 0", "false")),
         mutant(
             "customers: a wait ends while the view is behind",
             OWN_WRITE,
-            Scenario.CUSTOMER_VIEWS,
+            JournalScenario.CUSTOMER_VIEWS,
             edit(WAIT_RULES, "goal.openParts(positions)", "List.<Position>of()")));
   }
 }

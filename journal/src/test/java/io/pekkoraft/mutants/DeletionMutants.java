@@ -21,17 +21,17 @@ final class DeletionMutants {
         mutant(
             "a deletion asks no projection",
             WAIT,
-            Scenario.HELD_EVENTS,
+            JournalScenario.HELD_EVENTS,
             edit("DeletionRules", "kept = Optional.of(event);", "")),
         mutant(
             "projections that were read before a deletion release it",
             WAIT,
-            Scenario.HELD_EVENTS,
+            JournalScenario.HELD_EVENTS,
             edit("DeletionHolds", "deletion > knownTo ||", "")),
         mutant(
             "a rebuild holds nothing back before its instances start",
             WAIT,
-            Scenario.HELD_EVENTS,
+            JournalScenario.HELD_EVENTS,
             edit(
                 "ProjectionHolds",
                 "RebuildRules.unreadParts(projection)",
@@ -39,27 +39,27 @@ final class DeletionMutants {
         mutant(
             "a rebuild forgets the tags whose instances have not started again",
             WAIT,
-            Scenario.HELD_EVENTS,
+            JournalScenario.HELD_EVENTS,
             edit("SourcePositions", "!state.formerSources().isEmpty()", "false")),
         mutant(
             "a sweep leaves no trace for a projection that is behind",
             WAIT,
-            Scenario.HELD_EVENTS,
+            JournalScenario.HELD_EVENTS,
             edit("DeletionRules", "change.addAll(raisedMarks);", "")),
         mutant(
             "a query shows the events that are held back",
             HIDDEN,
-            Scenario.HELD_EVENTS,
+            JournalScenario.HELD_EVENTS,
             edit("FeedScan", "|| mayHave(Keys.HOLD_MARKS)", "")),
         mutant(
             "a new leader forgets the events that are held back",
             DEADLINE,
-            Scenario.SWEEPER,
+            JournalScenario.SWEEPER,
             edit("WriterSession", "handover.holdsEvents()", "false")),
         mutant(
             "the erasure of held events counts from their sweep",
             DEADLINE,
-            Scenario.SWEEPER,
+            JournalScenario.SWEEPER,
             edit("DeletionRules", "micros / 1000", "0")));
   }
 }

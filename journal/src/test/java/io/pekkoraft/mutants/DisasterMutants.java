@@ -24,7 +24,7 @@ final class DisasterMutants {
         mutant(
             "an open node ignores a forced promotion",
             ONE,
-            Scenario.FORCED_FAILOVER,
+            JournalScenario.FORCED_FAILOVER,
             edit(
                 "DurableWriteGate",
                 "state() != State.OPEN || hasUsedArchive.getAsBoolean()",
@@ -32,7 +32,7 @@ final class DisasterMutants {
         mutant(
             "a promotion trusts the final segment of a cluster that was opened again",
             REPORT,
-            Scenario.REOPENED_CLUSTER,
+            JournalScenario.REOPENED_CLUSTER,
             edit("ArchivedStops", ".filter(it -> !hasResumed(newest))", ""),
             edit(
                 "ArchivedStops",
@@ -41,7 +41,7 @@ final class DisasterMutants {
         mutant(
             "a forced promotion reports a time that is too late",
             REPORT,
-            Scenario.FORCED_FAILOVER,
+            JournalScenario.FORCED_FAILOVER,
             edit(
                 "ArchiveCut",
                 "Instant.ofEpochMilli(end.millis())",
@@ -49,17 +49,17 @@ final class DisasterMutants {
         mutant(
             "a machine group is reported as of the end of its copy",
             REPORT,
-            Scenario.BUSY_MACHINE_GROUP,
+            JournalScenario.BUSY_MACHINE_GROUP,
             edit("MachineCopies", "Optional.of(began)", "Optional.of(ended)")),
         mutant(
             "a planned promotion ignores the erasures of the former cluster",
             ERASURE,
-            Scenario.FAILOVER_AFTER_ERASURE,
+            JournalScenario.FAILOVER_AFTER_ERASURE,
             edit("Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
         mutant(
             "a restored machine group continues at the index of its snapshot",
             RISING,
-            Scenario.RESTORE_INTO_OTHER_GROUPS,
+            JournalScenario.RESTORE_INTO_OTHER_GROUPS,
             edit(
                 "RestoredSnapshot",
                 "NewStart.afterBackup(highestSaved, saved.toEpochMilli(), now.toEpochMilli())",
@@ -67,7 +67,7 @@ final class DisasterMutants {
         mutant(
             "a restored cluster takes its offsets only from its own clock",
             RISING,
-            Scenario.SUCCESSOR_WITH_SLOW_CLOCKS,
+            JournalScenario.SUCCESSOR_WITH_SLOW_CLOCKS,
             edit(
                 "StagedGroups",
                 "store.write(WriterHandover.raiseCeiling(Math.max(atLeast, own)));",
@@ -75,7 +75,7 @@ final class DisasterMutants {
         mutant(
             "ctl open --force leaves the promotion in the archive",
             SERVICE,
-            Scenario.SECOND_FAILOVER,
+            JournalScenario.SECOND_FAILOVER,
             edit("OrderlyStop", "stops.abandonPromotions();", "")));
   }
 }

@@ -20,17 +20,12 @@ final class FoundingMutants {
         mutant(
             "a cluster's founder does not wait for the leases of the former members",
             ONE_CLUSTER,
-            Scenario.RESTARTED_MAJORITY,
+            JournalScenario.RESTARTED_MAJORITY,
             edit(FOUNDER, "cluster.leaseTimeout().orElseThrow()", "Duration.ZERO")),
-        mutant(
-            "a cluster's founder counts voters that still renew former leases",
-            ONE_CLUSTER,
-            Scenario.FOUNDING_STEPS,
-            edit(FOUNDER, "hasQuorumWith(foundingVersion)", "hasQuorumWith(1)")),
         mutant(
             "a member uses the store before the table records it",
             ONE_CLUSTER,
-            Scenario.NEW_MEMBER,
+            JournalScenario.NEW_MEMBER,
             edit("PlacementActor", "joiner.isKnownToFounders(nodes, current)", "true")));
   }
 }

@@ -27,12 +27,12 @@ final class JournalMutants {
         mutant(
             "the writer confirms a read although it is deposed",
             ANSWER,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit("WriterSession", "fence.epoch() != epoch", "false")),
         mutant(
             "the writer repeats a write whose outcome is unknown",
             ANSWER,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit(
                 "WriterSession",
                 "failure instanceof NotLeader ||",
@@ -40,7 +40,7 @@ final class JournalMutants {
         mutant(
             "the writer takes a batch of its successor for its own",
             ANSWER,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit(
                 "BatchPipeline",
                 "fence.contains(epoch, sent.getFirst().number())",
@@ -48,7 +48,7 @@ final class JournalMutants {
         mutant(
             "the writer acknowledges a large write with its first batch",
             ANSWER,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit(
                 "BatchPipeline",
                 "unsent.getLast().writes.add(write);",
@@ -56,12 +56,12 @@ final class JournalMutants {
         mutant(
             "a feed skips the entry that did not fit into a page",
             FEED,
-            Scenario.FEEDS,
+            JournalScenario.FEEDS,
             edit("FeedScan", "readTo = entry.offset() - 1;", "readTo = entry.offset();")),
         mutant(
             "a feed skips the rest of a long index",
             FEED,
-            Scenario.FEEDS,
+            JournalScenario.FEEDS,
             edit(
                 "FeedScan",
                 "readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);",
@@ -69,32 +69,32 @@ final class JournalMutants {
         mutant(
             "a feed shows deleted events until they are swept",
             DELETION,
-            Scenario.FEEDS,
+            JournalScenario.FEEDS,
             edit("FeedScan", "reference.number() <= headOf(reference).deletedTo()", "false")),
         mutant(
             "a feed accepts a position of another history",
             FEED,
-            Scenario.FEEDS,
+            JournalScenario.FEEDS,
             edit("FeedScan", "OffsetGaps.contain(handle, seen)", "false")),
         mutant(
             "a deletion leaves the event at which its batch was full",
             DELETION,
-            Scenario.REQUESTS,
+            JournalScenario.REQUESTS,
             edit("DeletionRules", "Keys.numberOf(key) - 1", "Keys.numberOf(key)")),
         mutant(
             "a deletion ignores the expected sequence number",
             DELETION,
-            Scenario.REQUESTS,
+            JournalScenario.REQUESTS,
             edit("DeletionRules", "head.requireHighest(id, request.expectedSequenceNr());", "")),
         mutant(
             "a deletion leaves no mark for the next writer",
             DELETION,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit("DeletionRules", "change.put(keys.sweepMark(), new byte[0]);", "")),
         mutant(
             "an event is stored behind a hole",
             HOLE,
-            Scenario.REQUESTS,
+            JournalScenario.REQUESTS,
             edit(
                 "EntityHead",
                 "SequenceConflict.requireReached(persistenceId, highest, expected);",
@@ -102,37 +102,37 @@ final class JournalMutants {
         mutant(
             "a snapshot is stored behind a hole",
             HOLE,
-            Scenario.REQUESTS,
+            JournalScenario.REQUESTS,
             edit("SnapshotRules", "request.requiredSequenceNr()", "0")),
         mutant(
             "a durable state is stored behind a hole",
             HOLE,
-            Scenario.REQUESTS,
+            JournalScenario.REQUESTS,
             edit("DurableStateRules", "state.revision() == 1", "true")),
         mutant(
             "the writer serves from a store that is ahead of the log",
             ANSWER,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit("WriterActor", "read.stored() > read.fence().lastBatch()", "false")),
         mutant(
             "the writer takes the batches of its successor for damage",
             ANSWER,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit("WriterActor", "compared.latest().lastBatch() < compared.stored()", "true")),
         mutant(
             "a backup takes a file with a flipped bit",
             SOUND,
-            Scenario.BACKUP_FILES,
+            JournalScenario.BACKUP_FILES,
             edit(SOURCE, "checksum.value() == file.checksum()", "true")),
         mutant(
             "a backup ends at the number of the cut's batch, whatever its history",
             SOUND,
-            Scenario.BACKUP_FILES,
+            JournalScenario.BACKUP_FILES,
             edit(SOURCE, "position.equals(end)", "position.batch() >= end.batch()")),
         mutant(
             "a restore takes a file with a flipped bit",
             SOUND,
-            Scenario.RESTORED_FILES,
+            JournalScenario.RESTORED_FILES,
             edit(
                 "BackupDirectory",
                 "pieces.accept(piece); } open.requireMatch();",
@@ -140,12 +140,12 @@ final class JournalMutants {
         mutant(
             "a restore does not check the batches after a checkpoint",
             SOUND,
-            Scenario.RESTORED_FILES,
+            JournalScenario.RESTORED_FILES,
             edit(STAGED, "!reached.get().equals(end)", "false")),
         mutant(
             "a restore does not sync the files that it has copied",
             SOUND,
-            Scenario.RESTORED_FILES,
+            JournalScenario.RESTORED_FILES,
             edit(
                 STAGED,
                 "syncs.start(() -> copies.forEach(copy -> files.sync(copy.resolve(file.name()))));",
@@ -153,12 +153,12 @@ final class JournalMutants {
         mutant(
             "a backup trusts the pause of the writers",
             CUT,
-            Scenario.BACKUP_CUT,
+            JournalScenario.BACKUP_CUT,
             edit("ConsistentCut", "latest.get(group).lastBatch() != handles.get(group)", "false")),
         mutant(
             "a backup checks a view before all views exist",
             CUT,
-            Scenario.BACKUP_CUT,
+            JournalScenario.BACKUP_CUT,
             edit(
                 "ConsistentCut",
                 "return forAll(groups, hold, \"did not pause\")",

@@ -27,30 +27,30 @@ final class LedgerMutants {
         mutant(
             "ledger: a deletion does not wait for a projection that has read anything",
             EXACT,
-            Scenario.LEDGERS,
+            JournalScenario.LEDGERS,
             edit(HOLDS, "hold.processedTo() < offset", "hold.processedTo() == 0")),
         mutant(
                 "ledger: a deletion does not wait for a rebuild",
                 EXACT,
-                Scenario.LEDGERS,
+                JournalScenario.LEDGERS,
                 edit("ProjectionHolds", "projection.live()", "List.of(projection)"))
             .withFirstSeed(3),
         mutant(
             "ledger: a deletion waits for ever for a paused projection",
             "own: the erasure deadline holds",
-            Scenario.LONG_PAUSE,
+            JournalScenario.LONG_PAUSE,
             edit(HOLDS, "deletion > expiredTo", "true")),
         mutant(
             "ledger: a projection passes a gap without a record",
             EXACT,
-            Scenario.LONG_PAUSE,
+            JournalScenario.LONG_PAUSE,
             edit("EnvelopeTracker", "recordGap.apply(start)", "sources.recorded()"),
             edit(
                 GAPS, "isBehind ? record(instance.key(), 0)", "false ? record(instance.key(), 0)")),
         mutant(
             "ledger: each removed event counts as missed",
             HONEST,
-            Scenario.LEDGERS,
+            JournalScenario.LEDGERS,
             edit(
                 GAPS,
                 "SourceStarts.neededAfter(state, position.feed(), it)",
@@ -58,27 +58,27 @@ final class LedgerMutants {
         mutant(
             "ledger: an ordinary query gets the events that are held back",
             "own: an entity and an ordinary query never see a deleted event",
-            Scenario.LEDGERS,
+            JournalScenario.LEDGERS,
             edit("FeedScan", "!request.isForProjection() && isDeleted(reference)", "false")),
         mutant(
             "ledger: a new owner of slices repeats what the former one has saved",
             EXACT,
-            Scenario.LEDGERS,
+            JournalScenario.LEDGERS,
             edit("OwnSlices", "share.after());", "0);")),
         mutant(
             "ledger: an older release overwrites the row of a newer one",
             "own: an older release drops nothing that a newer one has written",
-            Scenario.SECOND_RELEASE,
+            JournalScenario.SECOND_RELEASE,
             edit("CommitRules", "highestVersion > version", "false")),
         mutant(
             "ledger: a wait ends while the view is behind",
             CURRENT,
-            Scenario.LEDGERS,
+            JournalScenario.LEDGERS,
             edit("WaitGoal", "it.processedTo() < Source", "false && 0 < Source")),
         mutant(
             "ledger: a lag is 0 while events wait",
             CURRENT,
-            Scenario.LEDGERS,
+            JournalScenario.LEDGERS,
             edit("OffsetInspector", "backlog.isEmpty()", "true")));
   }
 }

@@ -27,12 +27,12 @@ final class LocalReadMutants {
         mutant(
             "local read: the replica may lack the last commit of the run",
             SERIAL,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(RULE, "stored.revision() >= lastCommit.revision()", "true")),
         mutant(
             "local read: a deposed leader may lack the last commit of the run",
             SERIAL,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(
                 "ProjectionReadRules",
                 "LocalReadRule.answer(request.rows(), request.lastCommit(), build.store())",
@@ -40,23 +40,23 @@ final class LocalReadMutants {
         mutant(
             "local read: the rows of a deposed leader count as linearizable",
             FAILURES,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(SOURCE, "mayBeOutdated = true;", ""),
             edit(SOURCE, "local.isPresent() ?", "local.isPresent() && (mayBeOutdated = true) ?")),
         mutant(
             "local read: the replica may lack the start of the run",
             SERIAL,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(RULE, "stored.run() == lastCommit.run()", "true")),
         mutant(
             "local read: the replica may have half of a large change",
             SERIAL,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(RULE, "!LargeChangeRules.mustWait(read, build)", "true")),
         mutant(
             "local read: a transaction that changes no row is not validated",
             SERIAL,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(
                 COMMITS,
                 "var isCurrent = validate(transaction, before);",
@@ -65,33 +65,33 @@ final class LocalReadMutants {
         mutant(
             "local read: the rows of another writer are not validated",
             SERIAL,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(COMMITS, "run == view.lastWriter()", "view.lastWriter() != 0")),
         mutant(
             "local read: the failure of a handler is not repeated",
             FAILURES,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(WRITER, "buffer.failure().isPresent() && buffer.source.mayBeOutdated()", "false")),
         mutant(
             "local read: a change that is too large is not repeated",
             FAILURES,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(
                 WRITER, "buffer.done() > 1 || buffer.source.mayBeOutdated()", "buffer.done() > 1")),
         mutant(
             "local read: a change of a newer release's row is not repeated",
             FAILURES,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(WRITER, "return buffer.source.mayBeOutdated() ?", "return false ?")),
         mutant(
             "local read: a transaction is repeated with the same outdated rows",
             PROGRESS,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(WRITER, "lastCommit = Optional.empty(); attempts++;", "attempts++;")),
         mutant(
             "waiting readers: the leader asks a quorum before it serves a handler",
             COST,
-            Scenario.LOCAL_READS,
+            JournalScenario.LOCAL_READS,
             edit(
                 "ProjectionRequests",
                 "return rows.inBuild(); } @Override public boolean mayBeStale() { return"
@@ -101,22 +101,22 @@ final class LocalReadMutants {
         mutant(
             "waiting readers: each read makes the deferred follower write",
             COST,
-            Scenario.WAITING_READERS,
+            JournalScenario.WAITING_READERS,
             edit("HeartbeatSender", "asked.removeIf(quorumFirst::isDeferred);", "")),
         mutant(
             "local read: an instance waits for a stalled disk",
             PROGRESS,
-            Scenario.WITHOUT_USABLE_REPLICA,
+            JournalScenario.WITHOUT_USABLE_REPLICA,
             edit(READS, "Duration.ofMillis(500)", "Duration.ofHours(1)")),
         mutant(
             "local read: each transaction tries a stalled disk again",
             PROGRESS,
-            Scenario.WITHOUT_USABLE_REPLICA,
+            JournalScenario.WITHOUT_USABLE_REPLICA,
             edit(READS, "stalledReads.get() > 0", "false")),
         mutant(
             "local read: a read that fails ends the run",
             PROGRESS,
-            Scenario.WITHOUT_USABLE_REPLICA,
+            JournalScenario.WITHOUT_USABLE_REPLICA,
             edit(
                 READS,
                 "result.complete(failure == null ? value : Optional.empty());",

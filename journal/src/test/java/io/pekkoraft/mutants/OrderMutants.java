@@ -26,18 +26,18 @@ final class OrderMutants {
         mutant(
             "a watermark passes an uncommitted write",
             PROMISE,
-            Scenario.SKEWED_CLOCKS,
+            JournalScenario.SKEWED_CLOCKS,
             edit(WATERMARK, "uncommitted.getFirst()", "clock.now()")),
         mutant(
                 "a deposed writer promises a watermark above its ceiling",
                 PROMISE,
-                Scenario.SKEWED_CLOCKS,
+                JournalScenario.SKEWED_CLOCKS,
                 edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
             .withFirstSeed(2),
         mutant(
             "the next writer begins below the ceiling of the watermarks",
             PROMISE,
-            Scenario.WATERMARK,
+            JournalScenario.WATERMARK,
             edit(
                 WATERMARK,
                 "clock.observe(Math.max(lastCommitted, ceiling));",
@@ -45,77 +45,77 @@ final class OrderMutants {
         mutant(
             "a watermark does not advance the clock",
             PROMISE,
-            Scenario.WATERMARK,
+            JournalScenario.WATERMARK,
             edit(WATERMARK, "clock.observe(promised);", "")),
         mutant(
             "the next writer does not wait for the ceiling of the watermarks",
             CAUSE,
-            Scenario.WATERMARK,
+            JournalScenario.WATERMARK,
             edit(WATERMARK, "clock.microsUntil(handover.ceiling())", "0")),
         mutant(
             "a current reader skips to the watermark before it knows its end",
             "own: a reader skips nothing",
-            Scenario.READERS,
+            JournalScenario.READERS,
             edit("FeedCursor", "readTo < changedTo", "isBehind()")),
         mutant(
             "a reader takes a page although it has dropped the entries before it",
             "own: a reader skips nothing",
-            Scenario.READERS,
+            JournalScenario.READERS,
             edit("FeedCursor", "readTo < request.after()", "false")),
         mutant(
             "the page in the reply to a watch reaches beyond the committed writes",
             SKIPS_NOTHING,
-            Scenario.SUBSCRIPTIONS,
+            JournalScenario.SUBSCRIPTIONS,
             edit(PAGES, "upTo(progress.lastOffset())", "upTo(Long.MAX_VALUE)")),
         mutant(
             "the page in the reply to a watch hides a gap",
             "own: a projection learns of each gap",
-            Scenario.LIVE_QUERIES,
+            JournalScenario.LIVE_QUERIES,
             edit(PAGES, ".filter(page -> !page.hasGap())", "")),
         mutant(
             "the page in the reply to a watch ignores a deletion",
             "own: only a projection sees a deleted event",
-            Scenario.LIVE_QUERIES,
+            JournalScenario.LIVE_QUERIES,
             edit(CURSOR, "after, maxBytes, reader.isForProjection()", "after, maxBytes, true")),
         mutant(
             "a watch that times out overlooks the latest commit",
             SKIPS_NOTHING,
-            Scenario.SUBSCRIPTIONS,
+            JournalScenario.SUBSCRIPTIONS,
             edit(MATCHER, "examineNewWrites(); // A write", "// A write")),
         mutant(
             "a writer reports a feed as unchanged although it has forgotten writes",
             SKIPS_NOTHING,
-            Scenario.SUBSCRIPTIONS,
+            JournalScenario.SUBSCRIPTIONS,
             edit(MATCHER, "hasMissedWrite ? List.of() : updates", "updates")),
         mutant(
             "a reader takes the page of a watch although it lacks the entries before it",
             SKIPS_NOTHING,
-            Scenario.LIVE_QUERIES,
+            JournalScenario.LIVE_QUERIES,
             edit(CURSOR, "skipsNothing = after <= readTo", "skipsNothing = true")),
         mutant(
             "a reader takes the page of a watch although it has fetched these entries",
             "own: a reader repeats nothing",
-            Scenario.CONCURRENT_FETCH,
+            JournalScenario.CONCURRENT_FETCH,
             edit(CURSOR, "first > readTo && !isFetching", "true")),
         mutant(
             "a reader takes the page of a watch although it knows of later writes",
             "own: only a projection sees a deleted event",
-            Scenario.LIVE_QUERIES,
+            JournalScenario.LIVE_QUERIES,
             edit(CURSOR, "isRecent = page.end() >= changedTo", "isRecent = true")),
         mutant(
             "a reader takes the page of a watch from another history",
             SKIPS_NOTHING,
-            Scenario.LIVE_QUERIES,
+            JournalScenario.LIVE_QUERIES,
             edit(CURSOR, "isSameHistory = lastDelivered <= after", "isSameHistory = true")),
         mutant(
             "a new query waits for a watch that does not name it",
             "own: a live query gets an event at once",
-            Scenario.LIVE_QUERIES,
+            JournalScenario.LIVE_QUERIES,
             edit("GroupWatch", "subscribing.isSelective() && !isSuperseded", "false")),
         mutant(
             "messages do not carry the logical clock",
             CAUSE,
-            Scenario.SKEWED_CLOCKS,
+            JournalScenario.SKEWED_CLOCKS,
             edit("ClockedCalls", "node.clock().latest()", "0")));
   }
 }

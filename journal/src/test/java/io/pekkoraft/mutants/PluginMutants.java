@@ -29,7 +29,7 @@ final class PluginMutants {
         mutant(
             "plugin: a failed write is acknowledged",
             DURABLE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(
                 WRITE,
                 "} else { result.completeExceptionally(failure);",
@@ -37,7 +37,7 @@ final class PluginMutants {
         mutant(
             "plugin: a write is rejected although its outcome is a failure",
             DURABLE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(
                 WRITE,
                 "{ end(failure); }",
@@ -45,17 +45,17 @@ final class PluginMutants {
         mutant(
             "plugin: a rejected event is acknowledged",
             DURABLE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit("DirectJournal", "rejection.isPresent()", "false")),
         mutant(
             "plugin: a write whose reply was lost conflicts with itself",
             NO_FAILURE,
-            Scenario.LOST_REPLIES,
+            JournalScenario.LOST_REPLIES,
             edit("EventRules", "!request.events().stream().allMatch(isStored)", "true")),
         mutant(
             "plugin: the gap of a rejected event is forgotten",
             NO_FAILURE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(
                 WRITE,
                 "store.gaps().storedAt(id, writer, writes.get(0).lowestSequenceNr() - 1)",
@@ -63,7 +63,7 @@ final class PluginMutants {
         mutant(
             "plugin: a recovery does not wait for the write of its predecessor",
             NO_FAILURE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(
                 JOURNAL,
                 "order.run(id, new JournalWrite(store, id, writes)::start)",
@@ -71,27 +71,27 @@ final class PluginMutants {
         mutant(
             "plugin: a write keeps the events that were read before it",
             NO_FAILURE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(WRITE, "store.prefetch().discard(id);", "")),
         mutant(
             "plugin: a replay ends after its first page",
             RECOVERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit("PagedReplay", "!page.hasMore() || left == 0", "true")),
         mutant(
             "plugin: a deletion takes all events",
             RECOVERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(JOURNAL, "Math.min(toSequenceNr, highest)", "highest")),
         mutant(
             "plugin: a deletion of snapshots takes the newest too",
             RECOVERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(SNAPSHOTS, "bounded(criteria, max)", "SnapshotCriteria.ALL")),
         mutant(
             "plugin: a deleted state forgets its revision",
             RECOVERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(
                 STATES,
                 "state.map(StateRecord::revision)",
@@ -99,7 +99,7 @@ final class PluginMutants {
         mutant(
             "plugin: two writes of a state have the same id",
             DURABLE,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(
                 STATES,
                 "writer << Integer.SIZE | Integer.toUnsignedLong(writes.incrementAndGet())",
@@ -107,17 +107,17 @@ final class PluginMutants {
         mutant(
             "plugin: a query ignores its namespace",
             QUERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit("FeedSources", "store.namespace().qualify(local.name())", "local.name()")),
         mutant(
             "plugin: a query repeats the event at its offset",
             QUERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(ENTRIES, "Math.max(0, sequence.value())", "Math.max(0, sequence.value() - 1)")),
         mutant(
             "plugin: a current query misses the states that change meanwhile",
             QUERY,
-            Scenario.ACTORS,
+            JournalScenario.ACTORS,
             edit(ENTRIES, "query.firstFeed().isOfStates() && !query.isLive()", "false")));
   }
 }

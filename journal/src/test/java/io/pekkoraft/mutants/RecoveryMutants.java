@@ -35,22 +35,22 @@ final class RecoveryMutants {
         mutant(
             "a recovery goes on although a node that was not named does not answer",
             ONE_HISTORY,
-            Scenario.OUTDATED_RECOVERY_PLAN,
+            JournalScenario.OUTDATED_RECOVERY_PLAN,
             edit(OPERATIONS, "if (!unnamed.isEmpty()) {", "if (lost.addAll(unnamed) && false) {")),
         mutant(
             "a data directory that a recovery has given up is used again",
             ONE_HISTORY,
-            Scenario.LOST_NODES_RETURN,
+            JournalScenario.LOST_NODES_RETURN,
             edit("DataDirCheck", "known.isAbandoned(dataDir.id())", "false")),
         mutant(
             "a recovery accepts an outdated plan",
             ANNOUNCED,
-            Scenario.OUTDATED_RECOVERY_PLAN,
+            JournalScenario.OUTDATED_RECOVERY_PLAN,
             edit(OPERATIONS, "!plan.id().equals(planId)", "false")),
         mutant(
             "a recovery plan promises a later log position than the replica has",
             ANNOUNCED,
-            Scenario.LAGGING_SURVIVOR,
+            JournalScenario.LAGGING_SURVIVOR,
             edit(
                 OPERATIONS,
                 "new LogPosition(replica.lastTerm(), replica.lastIndex())",
@@ -58,7 +58,7 @@ final class RecoveryMutants {
         mutant(
             "a recovery plan promises a later time than the replica has",
             ANNOUNCED,
-            Scenario.LAGGING_SURVIVOR,
+            JournalScenario.LAGGING_SURVIVOR,
             edit(
                 "LastWrites",
                 "Instant::ofEpochMilli",
@@ -66,12 +66,12 @@ final class RecoveryMutants {
         mutant(
             "a recovery plan shows the time of an uncommitted write",
             ANNOUNCED,
-            Scenario.DEPOSED_SURVIVOR,
+            JournalScenario.DEPOSED_SURVIVOR,
             edit(LAST_WRITE, "details.status().commitIndex()", "details.status().lastIndex()")),
         mutant(
             "a recovery plan takes a batch for committed that may still have been in flight",
             ANNOUNCED,
-            Scenario.COMMITTED_BATCHES,
+            JournalScenario.COMMITTED_BATCHES,
             edit(
                 LAST_WRITE,
                 ">= BatchPipeline.MAX_IN_FLIGHT",
@@ -79,12 +79,12 @@ final class RecoveryMutants {
         mutant(
             "a recovery plan shows no recent time after the replica has restarted",
             ANNOUNCED,
-            Scenario.DEPOSED_SURVIVOR,
+            JournalScenario.DEPOSED_SURVIVOR,
             edit(LAST_WRITE, ">= BatchPipeline.MAX_IN_FLIGHT", ">= Long.MAX_VALUE")),
         mutant(
             "a recovery continues from the replica with the oldest data",
             ANNOUNCED,
-            Scenario.UNEQUAL_SURVIVORS,
+            JournalScenario.UNEQUAL_SURVIVORS,
             edit(
                 "QuorumRecovery",
                 ".orElseThrow(), BY_DATA))",
@@ -92,17 +92,17 @@ final class RecoveryMutants {
         mutant(
             "a second recovery overlooks the replicas that the first one has stopped",
             SERVICE,
-            Scenario.FOUNDER_IS_LOST,
+            JournalScenario.FOUNDER_IS_LOST,
             edit(OPERATIONS, "lost.contains(generation.getValue().founder())", "false")),
         mutant(
             "empty seed nodes create a second store although a remaining node contacts them",
             SERVICE,
-            Scenario.ALL_SEEDS_ARE_EMPTIED,
+            JournalScenario.ALL_SEEDS_ARE_EMPTIED,
             edit("PlacementActor", "gossip.storingStranger().isPresent()", "false")),
         mutant(
             "a recovered machine group uses the indexes of its lost entries again",
             RISING,
-            Scenario.LAGGING_SURVIVOR,
+            JournalScenario.LAGGING_SURVIVOR,
             edit(
                 "NewGroup",
                 "NewStart.after(journal.highestNumber(), nowMillis)",
@@ -110,26 +110,16 @@ final class RecoveryMutants {
         mutant(
             "the empty replica of a move waits for a leader that its group can't elect",
             SERVICE,
-            Scenario.MOVE_WITHOUT_QUORUM,
+            JournalScenario.MOVE_WITHOUT_QUORUM,
             edit(GROUP_CHECK, "isMoveTarget && mayErase", "false && mayErase")),
         mutant(
             "the restarted target of a move takes its stored identity for an outdated replica",
             SERVICE,
-            Scenario.RESTARTED_MOVE_TARGET,
+            JournalScenario.RESTARTED_MOVE_TARGET,
             edit(
                 GROUP_CHECK,
                 "identity.filter(PeerIdentity::hasGroup).isEmpty() || generation.founder() == 0",
-                "identity.isEmpty()")),
-        mutant(
-            "the target of a move keeps an outdated replica after the group has completed a move",
-            SERVICE,
-            Scenario.JOURNAL_OF_MOVE_TARGET,
-            edit(GROUP_CHECK, " || generation.founder() == 0", "")),
-        mutant(
-            "a second recovery may continue from a peer that has never joined a group",
-            SERVICE,
-            Scenario.OUTDATED_REPLICAS,
-            edit("OutdatedReplicas", "it.hasGroup() && ", "")));
+                "identity.isEmpty()")));
   }
 
   private static Stream<Mutant> ofRepairs() {
@@ -137,52 +127,52 @@ final class RecoveryMutants {
         mutant(
             "a cleanup deletes an entity that was written after its preview",
             EXACT,
-            Scenario.WRITTEN_AFTER_PREVIEW,
+            JournalScenario.WRITTEN_AFTER_PREVIEW,
             edit(CLEANUP, "entity.version().equals(versions.get(id))", "true")),
         mutant(
             "a cleanup deletes a durable state that was saved after its last check",
             EXACT,
-            Scenario.WRITTEN_AFTER_PREVIEW,
+            JournalScenario.WRITTEN_AFTER_PREVIEW,
             edit(CLEANUP, "Optional.of(entity.version())", "Optional.empty()")),
         mutant(
             "a deletion whose reply was lost is reported as skipped",
             EXACT,
-            Scenario.LOST_REPLY_OF_REPAIR,
+            JournalScenario.LOST_REPLY_OF_REPAIR,
             edit(CALL, "request instanceof EventRequest.Fenced || ", "")),
         mutant(
             "an undeletion whose reply was lost is reported as refused",
             EXACT,
-            Scenario.LOST_REPLY_OF_REPAIR,
+            JournalScenario.LOST_REPLY_OF_REPAIR,
             edit(CALL, " || request instanceof EventRequest.Undelete", "")),
         mutant(
             "a cleanup that has deleted some entities is reported to have had no effect",
             EXACT,
-            Scenario.PARTLY_REJECTED_CLEANUP,
+            JournalScenario.PARTLY_REJECTED_CLEANUP,
             edit(CLEANUP, "results.size() > 1 || ", "")),
         mutant(
             "a late conflict hides that some snapshots were deleted",
             EXACT,
-            Scenario.LATE_CONFLICT_OF_CLEANUP,
+            JournalScenario.LATE_CONFLICT_OF_CLEANUP,
             edit(CLEANUP, "isDone || planned.size() == 1", "true")),
         mutant(
             "a late conflict hides that an entity was deleted before its reset",
             EXACT,
-            Scenario.LATE_CONFLICT_OF_CLEANUP,
+            JournalScenario.LATE_CONFLICT_OF_CLEANUP,
             edit(CLEANUP, "failedStage(explainReset(id, failure))", "failedStage(failure)")),
         mutant(
             "a cleanup deletes one event more than its preview says",
             EXACT,
-            Scenario.NEEDED_SNAPSHOT,
+            JournalScenario.NEEDED_SNAPSHOT,
             edit(CLEANUP, "lastEvent(entity) + 1,", "lastEvent(entity) + 2,")),
         mutant(
             "a cleanup drops the snapshot that an entity needs to recover",
             EXACT,
-            Scenario.NEEDED_SNAPSHOT,
+            JournalScenario.NEEDED_SNAPSHOT,
             edit("RepairImpact", "needed < firstEvent", "false")),
         mutant(
             "a snapshot of the old event is accepted after its replacement",
             EXACT,
-            Scenario.SNAPSHOT_OF_REPLACED_EVENT,
+            JournalScenario.SNAPSHOT_OF_REPLACED_EVENT,
             edit("ReplacementRules", "RepairFence.raise(keys, change);", "")));
   }
 }

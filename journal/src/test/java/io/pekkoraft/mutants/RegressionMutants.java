@@ -19,50 +19,19 @@ final class RegressionMutants {
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "a client opens its next session at once, although the last one served no command",
-            "own: clients do not keep ending each other's sessions",
-            Scenario.UNUSED_SESSION,
-            edit(
-                "ClientSession",
-                "requests.addAfter(pauseNanos(), request);",
-                "requests.addAfter(0, request);")),
-        mutant(
-            "a configuration of a deposed leader overrides the current leader's mismatch report",
-            "own: a peer learns that it has lost its disk",
-            Scenario.MISMATCH_REPORT,
-            edit("IncarnationCheck", "byLeader && mayBeReplaced(ownVersion)", "false")),
-        mutant(
-            "a new peer that knows no configuration takes itself for the only voter",
-            "own: lost data is repaired",
-            Scenario.LOST_SNAPSHOT_OF_NEW_PEER,
-            edit(
-                "Recovering",
-                ".allVoters().equals(Set.of(setup.id()))",
-                ".allVoters().stream().allMatch(setup.id()::equals)")),
-        mutant(
-            "a peer that waits for a snapshot counts as caught up",
-            "own: a ready node can help a quorum",
-            Scenario.AWAITED_SNAPSHOT,
-            edit("PeerInspector", ".max(ofSnapshot)", "")),
-        mutant(
-            "the WAL reuses a segment that a crash has left unlisted",
-            "own: a crash never makes an intact log unreadable",
-            Scenario.INTERRUPTED_SEGMENT_STARTS,
-            edit("SegmentFiles", "file.compareTo(newest) > 0", "false")),
-        mutant(
             "a node keeps a first placement table that can never be stored",
             "own: the placement group is founded although its first founder fails",
-            Scenario.TWO_FIRST_TABLES,
+            JournalScenario.TWO_FIRST_TABLES,
             edit("PlacementActor", "nodes.isFoundingBlocked(table.orElseThrow())", "false")),
         mutant(
             "a copy waits for the timeout of a request that a partition has swallowed",
             PROMPT_COPY,
-            Scenario.COPY_AFTER_PARTITION,
+            JournalScenario.COPY_AFTER_PARTITION,
             edit("CheckpointDownload", "wasCutOff && awaitsReply()", "false")),
         mutant(
             "each lost request restarts a copy's wait for a source that is behind",
             PROMPT_COPY,
-            Scenario.LOSSY_COPY_SOURCE,
+            JournalScenario.LOSSY_COPY_SOURCE,
             edit(
                 "CheckpointDownload",
                 "on(Event.CAUGHT_UP);",
@@ -70,12 +39,12 @@ final class RegressionMutants {
         mutant(
             "a copy's wait for a silent source begins only after the first timeout",
             PROMPT_COPY,
-            Scenario.SILENT_COPY_SOURCE,
+            JournalScenario.SILENT_COPY_SOURCE,
             edit("CheckpointDownload", "isSilent ? ReplyTimeout.MIN.toNanos() : 0", "0")),
         mutant(
             "a request to a silent source outlasts the time that a copy waits for that source",
             PROMPT_COPY,
-            Scenario.SILENT_COPY_SOURCE,
+            JournalScenario.SILENT_COPY_SOURCE,
             edit(
                 "CheckpointDownload",
                 "remaining.plus(DownloadTimeout.RETRY_INTERVAL)",
@@ -83,12 +52,12 @@ final class RegressionMutants {
         mutant(
             "the turn of a stalled copy passes to another copy from the same source",
             PROMPT_COPY,
-            Scenario.TURN_OF_OTHER_SOURCE,
+            JournalScenario.TURN_OF_OTHER_SOURCE,
             edit("ReplicaCopyQueue", "copy.isStalled()", "false")),
         mutant(
             "each lost request doubles the timeout of a copy",
             PROMPT_COPY,
-            Scenario.COPY_TIMEOUTS,
+            JournalScenario.COPY_TIMEOUTS,
             edit(
                 "ReplyTimeout",
                 "return clock.orTimeout(measured.copy(), timeout);",
@@ -98,12 +67,12 @@ final class RegressionMutants {
         mutant(
             "the reads of one persistence id are confirmed one after the other",
             "own: reads do not pile up behind a slow leader",
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit("ReadConfirmations", "jobs.releaseId(job);", "")),
         mutant(
             "a new live query reads its first page from a deposed leader",
             "own: only a projection sees a deleted event",
-            Scenario.READERS,
+            JournalScenario.READERS,
             edit(
                 "FeedCursor",
                 "this.mayReadStale = !reader.isForProjection() ||",
@@ -111,7 +80,7 @@ final class RegressionMutants {
         mutant(
             "a wait succeeds although its event was swept before the view read it",
             "own: a read that has waited sees its write",
-            Scenario.VIEW_WAITS,
+            JournalScenario.VIEW_WAITS,
             edit(
                 "ViewWait",
                 "!now.hasSweptEvents() &&",
@@ -119,7 +88,7 @@ final class RegressionMutants {
         mutant(
             "slices count as new if their former owner has not committed",
             "own: a change of the number of instances needs no operator",
-            Scenario.VIEW_WAITS,
+            JournalScenario.VIEW_WAITS,
             edit(
                 "GapDetector",
                 "state.instances().stream().anyMatch(it ->"
@@ -128,7 +97,7 @@ final class RegressionMutants {
         mutant(
             "a segment that ends before another group's atomic write counts as complete",
             "own: a trusted instant restores the writes before it",
-            Scenario.OVERLAPPING_WRITES,
+            JournalScenario.OVERLAPPING_WRITES,
             edit(
                 "SegmentBuilder",
                 "write.last() > segment.to() && write.last() <= target",
@@ -136,7 +105,7 @@ final class RegressionMutants {
         mutant(
             "a stale listing of a deleted archive counts as damage of the next archive",
             "own: an offered instant stays for its retention",
-            Scenario.ARCHIVE_LOCATION,
+            JournalScenario.ARCHIVE_LOCATION,
             edit("NewestSegment", "isOnlyListed(it.getKey(), it.getValue(), archive)", "false")));
   }
 }

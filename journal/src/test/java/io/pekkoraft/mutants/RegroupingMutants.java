@@ -23,32 +23,32 @@ final class RegroupingMutants {
         mutant(
             "regrouping empties a new group for each old one",
             SAME_DATA,
-            Scenario.GROUP_REWRITE,
+            JournalScenario.GROUP_REWRITE,
             edit(REWRITE, "regrouping.sourcesOf(group).get(0) == source", "true")),
         mutant(
             "regrouping does not flush what it has set aside",
             ONE_ORDER,
-            Scenario.GROUP_REWRITE,
+            JournalScenario.GROUP_REWRITE,
             edit(REWRITE, "staged.flush();", "")),
         mutant(
             "regrouping omits deletions",
             SAME_DATA,
-            Scenario.REGROUPING,
+            JournalScenario.REGROUPING,
             edit(DIVISION, "part -> part.delete(key)", "part -> {}")),
         mutant(
             "regrouping forgets the fenced nodes",
             SAME_DATA,
-            Scenario.REGROUPING,
+            JournalScenario.REGROUPING,
             edit(OPENING, "fenced = fenced.with(source.fenced);", "")),
         mutant(
             "regrouping forgets the last offset",
             ONE_ORDER,
-            Scenario.REGROUPING,
+            JournalScenario.REGROUPING,
             edit(OPENING, "putLastOffset(changes, end)", "putLastOffset(changes, 0)")),
         mutant(
             "regrouping forgets the promised watermarks",
             ONE_ORDER,
-            Scenario.REGROUPING,
+            JournalScenario.REGROUPING,
             edit(OPENING, "highest(it -> it.ceiling)", "0")));
   }
 }

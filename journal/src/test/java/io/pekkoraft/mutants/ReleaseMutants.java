@@ -28,87 +28,87 @@ final class ReleaseMutants {
         mutant(
             "release: an older release overwrites the row of a newer one",
             KEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(COMMITS, "highestVersion > version", "false")),
         mutant(
             "release: the only writer does not look at the version of a row",
             KEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(COMMITS, "view.newest().version() > transaction.version()", "false")),
         mutant(
             "release: rows with other fields keep their version",
             KEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(REGISTRATION, "!own.equals(newest)", "false")),
         mutant(
             "release: the start of an older release lowers the view's version",
             KEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(REGISTRATION, "own.version() > newest.version() ? own : newest", "own")),
         mutant(
             "release: a late rollback unprotects a later release",
             KEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(REGISTRATION, "view.newest().version() > request.version()", "false")),
         mutant(
             "rebuild: a frozen generation takes commits",
             SWITCH,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(RULES, "build.header().isFrozen() && !commit.offsets().isEmpty()", "false")),
         mutant(
             "rebuild: the readers switch although the old generation is not frozen",
             SWITCH,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(BUILD_RULES, "header.isFrozen() ? switched", "true ? switched")),
         mutant(
             "rebuild: the readers switch without a look at the backlog after the freeze",
             SWITCH,
-            Scenario.SWITCHOVER,
+            JournalScenario.SWITCHOVER,
             edit(SWITCHOVER, "hasCaughtUp ? switchReaders", "true ? switchReaders")),
         mutant(
             "rebuild: a check from an earlier freeze switches the readers",
             SWITCH,
-            Scenario.SWITCHOVER,
+            JournalScenario.SWITCHOVER,
             edit(BUILD_RULES, "request.thaws() == header.rebuild().thaws()", "true")),
         mutant(
             "rebuild: the old rows stay frozen although the rebuild does not catch up",
             "own: work beside the events never stops the events",
-            Scenario.SWITCHOVER,
+            JournalScenario.SWITCHOVER,
             edit(SWITCHOVER, "!RebuildRules.canRunBesideRebuild(frozen)", "true")),
         mutant(
             "rebuild: the old rows of a view of Kafka are thawed",
             SWITCH,
-            Scenario.SWITCHOVER,
+            JournalScenario.SWITCHOVER,
             edit(SWITCHOVER, "!RebuildRules.canRunBesideRebuild(frozen)", "false")),
         mutant(
             "rebuild: the readers switch although the rebuild waits for something",
             SWITCH,
-            Scenario.SWITCHOVER,
+            JournalScenario.SWITCHOVER,
             edit(SWITCHOVER, "RebuildRules.obstacle(state).isEmpty()", "true")),
         mutant(
             "rebuild: its target moves on with the source",
             "own: a rebuild ends under load",
-            Scenario.SWITCHOVER,
+            JournalScenario.SWITCHOVER,
             edit(SWITCHOVER, "upTo == SourceBacklog.NOW ? backlog.end() : upTo", "upTo")),
         mutant(
             "rebuild: a tag whose instance has not started is not waited for",
             SWITCH,
-            Scenario.REBUILD_RULES,
+            JournalScenario.REBUILD_RULES,
             edit(REBUILD_RULES, "!unreadParts(served).isEmpty()", "false")),
         mutant(
             "rebuild: slices that no instance reads are not waited for",
             SWITCH,
-            Scenario.REBUILD_RULES,
+            JournalScenario.REBUILD_RULES,
             edit(REBUILD_RULES, "it.instance().isEmpty()", "false")),
         mutant(
             "rebuild: an index that is still being filled is not waited for",
             SWITCH,
-            Scenario.REBUILD_RULES,
+            JournalScenario.REBUILD_RULES,
             edit(REBUILD_RULES, "!own.usable().contains(id)", "false")),
         mutant(
             "rebuild: the number of a cancelled generation is used again",
             SWEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(
                 "ProjectionState",
                 "Math.max(buildNumber, rebuild.buildNumber()) + 1",
@@ -116,7 +116,7 @@ final class ReleaseMutants {
         mutant(
             "rebuild: a cancelled generation is not swept",
             SWEPT,
-            Scenario.BUILD_RULES,
+            JournalScenario.BUILD_RULES,
             edit(BUILD_RULES, "if (!garbage.hasMore())", "if (false)")));
   }
 }

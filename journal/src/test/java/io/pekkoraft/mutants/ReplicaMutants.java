@@ -30,18 +30,18 @@ final class ReplicaMutants {
         mutant(
             "the switch to a copy is not synced",
             POWER_CUT,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(DIRECTORY, "files.sync(path); return number;", "return number;"),
             edit(REPLICA, "old.retire(); directory.cleanUp();", "old.retire();")),
         mutant(
             "a restart relies on a rename that a killed process has not synced",
             POWER_CUT,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(REPLICA, "files.claim(node.directory()); directory.cleanUp();", "")),
         mutant(
             "a replica is deleted file by file, without a rename",
             POWER_CUT,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(
                 DIRECTORY,
                 "files.rename(databasePath(number), unused());",
@@ -49,7 +49,7 @@ final class ReplicaMutants {
         mutant(
             "a replica goes back to an older copy",
             EXACT,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(
                 REPLICA,
                 "binding().stored().lastBatch() < complete.checkpoint().position().batch()",
@@ -57,32 +57,32 @@ final class ReplicaMutants {
         mutant(
             "the files of a copy are not compared with the position in their manifest",
             EXACT,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(COPY, "!database.record().position().equals(checkpoint.position())", "false")),
         mutant(
             "the mark of a copy is not durable before the switch",
             "own: a copy has no vote until it is compared",
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(COPY, "database.engine().flush();", "")),
         mutant(
             "an erasure that has ended forgets the deletions since its begin",
             ERASURE,
-            Scenario.NODE_STORE,
+            JournalScenario.NODE_STORE,
             edit("ErasureMark", "oldest = later;", "oldest = Optional.empty();")),
         mutant(
             "an erasure does not wait for the retained batches",
             ERASURE,
-            Scenario.NODE_STORE,
+            JournalScenario.NODE_STORE,
             edit("RetainedBatches", "return !writeMarkers.isEmpty();", "return false;")),
         mutant(
             "a checkpoint retains no batches after a restart",
             RETAINED,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(CHECKPOINTS, "found.ifPresent(it -> begin(id, it.position().batch()));", "")),
         mutant(
             "the newest checkpoint decides what is retained",
             RETAINED,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(
                 CHECKPOINTS,
                 "retainedAfter.values().stream().reduce(Math::min)",
@@ -90,27 +90,27 @@ final class ReplicaMutants {
         mutant(
             "the batches of a checkpoint count against the limit of the archive",
             RETAINED,
-            Scenario.REPLICA_FILES,
+            JournalScenario.REPLICA_FILES,
             edit(RETENTION, "!backlog.hasAnyThrough(archivedThrough)", "true")),
         mutant(
             "a removed replica is taken to have missed no deletion",
             ERASURE,
-            Scenario.NODE_STORE,
+            JournalScenario.NODE_STORE,
             edit(REPLICA, "Replica::erasureOf), true)", "Replica::erasureOf), false)")),
         mutant(
             "outvoted files forget their deletions in a restart",
             ERASURE,
-            Scenario.NODE_STORE,
+            JournalScenario.NODE_STORE,
             edit(REPLICA, "node.onDropped().accept(erasureOf(damaged), false);", "")),
         mutant(
             "a replica that returns gets the generation of a removed one",
             "own: the scrub reads all of a new replica",
-            Scenario.NODE_STORE,
+            JournalScenario.NODE_STORE,
             edit(DIRECTORY, "clock.wallMicros() / 1000", "0")),
         mutant(
             "a peer goes on after its database has lost writes",
             FAILURE,
-            Scenario.NODE_STORE,
+            JournalScenario.NODE_STORE,
             edit(
                 REPLICA,
                 "new ReplicaBinding(this, currentLatch(),",

@@ -24,17 +24,17 @@ final class SliceMutants {
         mutant(
             "slices: an instance takes slices over without their offset",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(HANDOVER, "part.atLeast(processedTo)", "part")),
         mutant(
             "slices: a new owner begins at its highest share",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(HANDOVER, "mapToLong(Share::after).min()", "mapToLong(Share::after).max()")),
         mutant(
             "slices: a former owner may still commit",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(
                 HANDOVER,
                 "state = fenced(next, state.offsetOf(other.key()).value());",
@@ -42,27 +42,27 @@ final class SliceMutants {
         mutant(
             "slices: a former owner keeps the slices that it has handed over",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(HANDOVER, "kept.addAll(share.without(wanted));", "kept.add(share);")),
         mutant(
             "slices: a key that gets other slices keeps its offset",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(HANDOVER, "taken.isEmpty() && !hasOtherSlices()", "taken.isEmpty()")),
         mutant(
             "slices: slices that nobody has read begin at the offset of others",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(HANDOVER, "hasRead(it.feed()) ? it :", "false ? it :")),
         mutant(
             "slices: an instance takes the slices of an owner that answers",
             PROGRESS,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(HANDOVER, ".withShares(shares).withAskedAt(0)", ".withShares(shares)")),
         mutant(
             "slices: the offset of an instance counts for slices that it has given up",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(
                 POSITIONS,
                 "positions.add(uncovered(share.feed(), share.after()));",
@@ -71,17 +71,17 @@ final class SliceMutants {
         mutant(
             "slices: slices that no instance has read are not part of the source",
             ONCE,
-            Scenario.SLICE_HANDOVER,
+            JournalScenario.SLICE_HANDOVER,
             edit(POSITIONS, "Feed.without(types, owned)", "Feed.without(types, types)")),
         mutant(
             "slices: a query repeats what a former owner has processed",
             ONCE,
-            Scenario.OWN_SLICES,
+            JournalScenario.OWN_SLICES,
             edit(OWN_SLICES, "share.after());", "0);")),
         mutant(
             "slices: a query reads slices that another instance owns",
             ONCE,
-            Scenario.OWN_SLICES,
+            JournalScenario.OWN_SLICES,
             edit(OWN_SLICES, "Arrays.fill(offsets, Long.MAX_VALUE);", "")));
   }
 }

@@ -27,42 +27,42 @@ final class SourceMutants {
         mutant(
             "source: a merge is accepted while its offsets rise",
             OFFSET,
-            Scenario.SOURCE_ORDER,
+            JournalScenario.SOURCE_ORDER,
             edit(ORDER, "requireNoQueryBehind(offset); var last", "var last")),
         mutant(
             "source: the offset of a split event may be stored",
             OFFSET,
-            Scenario.SOURCE_ORDER,
+            JournalScenario.SOURCE_ORDER,
             edit(ORDER, "barred = offset::equals;", "")),
         mutant(
             "source: commits go on after an overtaken envelope",
             OFFSET,
-            Scenario.SOURCE_ORDER,
+            JournalScenario.SOURCE_ORDER,
             edit(ORDER, "barred = any -> true;", "")),
         mutant(
             "source: an envelope that a commit has passed is not reported",
             OFFSET,
-            Scenario.SOURCE_ORDER,
+            JournalScenario.SOURCE_ORDER,
             edit(ORDER, "committing != null && !isBefore(committing, offset)", "false")),
         mutant(
             "source: a view gets the envelopes before its stored offset",
             ONCE,
-            Scenario.SOURCE_ORDER,
+            JournalScenario.SOURCE_ORDER,
             edit(ORDER, "previous == null ? start :", "previous == null ? null :")),
         mutant(
             "source: an overtaken record of a partition counts as a repetition",
             OFFSET,
-            Scenario.PARTITIONS,
+            JournalScenario.PARTITIONS,
             edit("KnownOffsets", "rememberJump(name, offset);", "")),
         mutant(
             "source: a query reads only its first entity type",
             TYPES,
-            Scenario.SEVERAL_FEEDS,
+            JournalScenario.SEVERAL_FEEDS,
             edit("FeedReader", "query.feeds().stream()", "query.feeds().stream().limit(1)")),
         mutant(
             "source: all entity types continue at one offset after a handover",
             TYPES,
-            Scenario.OWN_SLICES,
+            JournalScenario.OWN_SLICES,
             edit(
                 "OwnSlices",
                 "processedTo.get(FeedIndex.typeOf(id))",
@@ -70,27 +70,27 @@ final class SourceMutants {
         mutant(
             "source: an instance may leave out one of its entity types",
             TYPES,
-            Scenario.ENTITY_TYPES,
+            JournalScenario.ENTITY_TYPES,
             edit(INSTANCES, "types.requireSameTypes();", "")),
         mutant(
             "source: a waiting instance takes slices without one of their types",
             TYPES,
-            Scenario.ENTITY_TYPES,
+            JournalScenario.ENTITY_TYPES,
             edit(INSTANCES, "new EntityTypeRules(state, key, sources).requireSameTypes();", "")),
         mutant(
             "source: a type is added during a handover",
             TYPES,
-            Scenario.ENTITY_TYPES,
+            JournalScenario.ENTITY_TYPES,
             edit(RULES, "!owner.key().equals(key) &&", "false &&")),
         mutant(
             "source: a type is added after an outdated check",
             TYPES,
-            Scenario.ENTITY_TYPES,
+            JournalScenario.ENTITY_TYPES,
             edit(RULES, "> checkedTo", "< 0")),
         mutant(
             "source: an older release commits after a type was added",
             TYPES,
-            Scenario.ENTITY_TYPES,
+            JournalScenario.ENTITY_TYPES,
             edit("SliceHandover", "&& !addsType(state, before.key(), sources)", "")));
   }
 }

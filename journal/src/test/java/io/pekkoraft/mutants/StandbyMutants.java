@@ -28,38 +28,38 @@ final class StandbyMutants {
         mutant(
             "a standby that was killed takes its data for exact",
             CUT,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("StandbyData", "if (!note.written().includes(step.cut()))", "if (false)")),
         mutant(
             "a standby never erases",
             ERASURE,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("StandbyErasure", "if (mark.isEmpty())", "if (true)")),
         mutant(
             "a standby keeps the data before a gap for ever",
             ERASURE,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("StandbyReplay", "erasure.isOverdue(data.cut().time())", "false")),
         mutant(
             "a node finishes although it is beyond the cut",
             CUT,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("StandbyData", "return !goal.includes(written) ||", "return false &&"),
             edit("StandbyData", "isFilled() && cut.includes(written)", "isFilled()")),
         mutant(
             "a node applies a segment that it has found after the freeze",
             CUT,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Standby", "!found.equals(goal) && coordination.isFrozen()", "false")),
         mutant(
             "a restore adopts the unfinished directory of another run",
             ONE_CLUSTER,
-            Scenario.LOCAL_RESTORE,
+            JournalScenario.LOCAL_RESTORE,
             edit("StandbyDirectory", "!found.get().run().equals(run)", "false")),
         mutant(
             "a resumed restore accepts an empty directory in place of a finished one",
             ONE_CLUSTER,
-            Scenario.LOCAL_RESTORE,
+            JournalScenario.LOCAL_RESTORE,
             edit(
                 "LocalRestore",
                 "earlier.isEmpty() || found != StandbyDirectory.State.EMPTY",
@@ -67,67 +67,67 @@ final class StandbyMutants {
         mutant(
             "a directory that is prepared for one decision is published for another",
             ONE_CLUSTER,
-            Scenario.LOCAL_RESTORE,
+            JournalScenario.LOCAL_RESTORE,
             edit("StandbyDirectory", "!id.equals(cluster.id())", "false")),
         mutant(
             "a resumed restore of the newest state ignores later snapshots of machine groups",
             CUT,
-            Scenario.LOCAL_RESTORE,
+            JournalScenario.LOCAL_RESTORE,
             edit("LocalRestore", "state.snapshots().equals(earlier.snapshots())", "true")),
         mutant(
             "a prepared directory is published without its databases",
             DAMAGE,
-            Scenario.LOCAL_RESTORE,
+            JournalScenario.LOCAL_RESTORE,
             edit("StandbyDirectory", "!cluster.eventGroupsIn(id()).isEmpty()", "false")),
         mutant(
             "a promotion trusts the reports from before the freeze",
             CUT,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Promotion", "if (best.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
         mutant(
             "a promotion goes on although the former cluster has resumed",
             LOSSLESS,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Promotion", "stops.promote(end, plan.id())", "true")),
         mutant(
             "locks skip their wait after a forced promotion",
             LOSSLESS,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Promotion", "!isForced && fencedAt.isPresent() && losses.isEmpty()", "true")),
         mutant(
             "two standbys of one archive are promoted",
             LOSSLESS,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("ArchivedStops", "id.startsWith(standby + \".\")", "true")),
         mutant(
             "a promotion trusts the server's conditional write",
             ONE,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Promotion", "if (!archive.store().honorsConditionalWrites(\"\"))", "if (false)")),
         mutant(
             "a command revokes a promotion that another command relies on",
             ONE,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("ArchivedStops", "&& decide(nameOf(id, SHARED), NO).equals(NO)", "")),
         mutant(
             "a command removes a fence that a forced command has reported",
             ONE,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("ArchivedStops", "!text(nameOf(id, SHARED)).equals(Optional.of(NO))", "true")),
         mutant(
             "a forced promotion does not fence through a corrupt archive",
             ONE,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Promotion", "&& stops.hasArchive()", "&& offer.state().isPresent()")),
         mutant(
             "a repeated promotion does not ask the archive",
             LOSSLESS,
-            Scenario.ABANDONED_PROMOTION,
+            JournalScenario.ABANDONED_PROMOTION,
             edit("Promotion", "decision.standingIn(archive)", "ArchivedStops.Standing.HOLDS")),
         mutant(
             "a node carries out a void decision",
             LOSSLESS,
-            Scenario.ABANDONED_PROMOTION,
+            JournalScenario.ABANDONED_PROMOTION,
             edit(
                 "Standby",
                 "standingOf(takeover) == ArchivedStops.Standing.VOID",
@@ -135,52 +135,52 @@ final class StandbyMutants {
         mutant(
             "a decision without a fence outlives `ctl open --force`",
             LOSSLESS,
-            Scenario.ABANDONED_PROMOTION,
+            JournalScenario.ABANDONED_PROMOTION,
             edit("ArchivedStops", "|| isReopenedAfter(takeover)", "")),
         mutant(
             "a promotion does not wait for a requested erasure",
             ERASED,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("Standby", "!hasErasedFor(decided)", "false")),
         mutant(
             "a standby that follows ignores a requested erasure",
             ERASED,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("StandbyReplay", "isFinal || applied > segment", "isFinal")),
         mutant(
             "a promotion trusts the absence of a later note",
             ERASED,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("Promotion", "confirmNewest()", "newest()")),
         mutant(
             "a promotion takes a missing note for no erasure",
             ERASED,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("Promotion", ".or(() -> Optional.of(Long.MAX_VALUE))", "")),
         mutant(
             "a node carries out a decision that the archive does not confirm",
             LOSSLESS,
-            Scenario.ABANDONED_PROMOTION,
+            JournalScenario.ABANDONED_PROMOTION,
             edit("Standby", "isLossless && !coordination.isConfirmationWaived()", "false")),
         mutant(
             "a standby discards a damaged copy that may be the last one",
             "own: a standby keeps the last copy",
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("Standby", "plan.end().isEmpty() && !canLoadAgain()", "false")),
         mutant(
             "a standby does not scrub its tables",
             DAMAGE,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("Standby", "scrub.advance(replay.stores())", "false")),
         mutant(
             "a standby is promoted without verifying its tables",
             DAMAGE,
-            Scenario.STANDBY,
+            JournalScenario.STANDBY,
             edit("Standby", "scrub.runLastPass(replay.stores())", "0")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,
-            Scenario.PROMOTION,
+            JournalScenario.PROMOTION,
             edit("StandbyCoordination", "String.class).equals(token)", "String.class) != null")));
   }
 }

@@ -21,12 +21,12 @@ final class StopMutants {
         mutant(
             "a closed peer votes for a node that is open",
             FINAL,
-            Scenario.ABSENT_AT_CLOSING,
+            JournalScenario.ABSENT_AT_CLOSING,
             edit("PeerFactory", "gate.maySendTo(to)", "true")),
         mutant(
             "a closed machine group accepts commands",
             FINAL,
-            Scenario.CLOSED_MACHINE,
+            JournalScenario.CLOSED_MACHINE,
             edit(
                 "PeerFactory",
                 "isMachineGroup ? gate::refusal : Optional::empty",
@@ -34,7 +34,7 @@ final class StopMutants {
         mutant(
             "a closed writer is drained while it has a write in flight",
             FINAL,
-            Scenario.WRITER,
+            JournalScenario.WRITER,
             edit(
                 "WriterSession",
                 "isWrite || job.request instanceof Watch && !isDrained",
@@ -42,27 +42,27 @@ final class StopMutants {
         mutant(
             "half of a group's nodes suffice for a final segment",
             FINAL,
-            Scenario.STOP_ATTEMPT,
+            JournalScenario.STOP_ATTEMPT,
             edit("ClosingNodes", "<= group.getValue().size()", "< group.getValue().size()")),
         mutant(
             "a node forgets at its restart that it is closed",
             FINAL,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit("DurableWriteGate", "storage.accept(mark);", "")),
         mutant(
             "a node follows a stop of another location",
             FINAL,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit("DurableWriteGate", "if (!archived.has(stop))", "if (false)")),
         mutant(
             "a node that resumes trusts the absence of a promotion",
             ONE,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit("ArchivedStops", "endOrThrow(stop.number());", "")),
         mutant(
             "a promotion trusts the absence of `ctl open`",
             ONE,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit(
                 "ArchivedStops",
                 "decide(outcomeOf(end.stop()), recorded).equals(recorded)",
@@ -70,12 +70,12 @@ final class StopMutants {
         mutant(
             "a new stop leaves the final segment of the previous one usable",
             ONE,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit("ArchivedStops", "endOrThrow(stop.number() - 1);", "")),
         mutant(
             "the end of a promotion also ends the stop",
             FINAL,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit(
                 "DurableWriteGate",
                 "PROMOTION_REVOKED, State.CLOSED)",
@@ -83,7 +83,7 @@ final class StopMutants {
         mutant(
             "a failed write of the mark is not repeated",
             ONE,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit(
                 "DurableWriteGate",
                 "storage.accept(mark);",
@@ -91,7 +91,7 @@ final class StopMutants {
         mutant(
             "a promotion does not look for a resumed cluster again",
             ONE,
-            Scenario.CLOSURE,
+            JournalScenario.CLOSURE,
             edit("ArchivedStops", "hasWon = isStillTheEnd(end) &&", "hasWon =")));
   }
 }

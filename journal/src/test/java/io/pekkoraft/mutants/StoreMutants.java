@@ -25,58 +25,58 @@ final class StoreMutants {
         mutant(
             "a replaced payload is only overwritten",
             "own: an erasure reaches all files",
-            Scenario.ENTITY_REPAIR,
+            JournalScenario.ENTITY_REPAIR,
             edit("ReplacementRules", "change.delete(key);", "")),
         mutant(
             "a replacement ignores the hash of the old payload",
             EVIDENCE,
-            Scenario.ENTITY_REPAIR,
+            JournalScenario.ENTITY_REPAIR,
             edit(
                 "ReplacementRules", "!payload.sha256().equals(request.expectedSha256())", "false")),
         mutant(
             "a cleanup deletes an id that was written since its preview",
             EVIDENCE,
-            Scenario.ENTITY_REPAIR,
+            JournalScenario.ENTITY_REPAIR,
             edit("DeletionRules", "else if (head.exists())", "else if (false)")),
         mutant(
             "a copy votes beside its source",
             EVIDENCE,
-            Scenario.VOTES,
+            JournalScenario.VOTES,
             edit("ComparisonResult", "!it.isCopy()", "true")),
         mutant(
             "a replay passes a missing event",
             EVIDENCE,
-            Scenario.MISSING_DATA,
+            JournalScenario.MISSING_DATA,
             edit("EventScan", "stored.predecessor() > reached", "false")),
         mutant(
             "a replay ends before its last event",
             EVIDENCE,
-            Scenario.MISSING_DATA,
+            JournalScenario.MISSING_DATA,
             edit("EventScan", "throw MissingData.event(id, head.highest());", "")),
         mutant(
             "regrouping drops the gaps",
             HISTORY,
-            Scenario.REGROUPING,
+            JournalScenario.REGROUPING,
             edit("RegroupedGroupSetup", "gap.after() < lastOffset", "false")),
         mutant(
             "regrouping accepts the offsets after the end of an old group",
             HISTORY,
-            Scenario.REGROUPING,
+            JournalScenario.REGROUPING,
             edit("RegroupedGroupSetup", "lastOffset < end", "false")),
         mutant(
             "a batch of a deposed writer is accepted",
             FENCE,
-            Scenario.OUTDATED_WRITERS,
+            JournalScenario.OUTDATED_WRITERS,
             edit("Fence", "batch.epoch() == epoch", "true")),
         mutant(
             "a batch is accepted although an earlier one is missing",
             FENCE,
-            Scenario.OUTDATED_WRITERS,
+            JournalScenario.OUTDATED_WRITERS,
             edit("Fence", "batch.number() == lastBatch + 1", "batch.number() > lastBatch")),
         mutant(
             "an evicted node may still delete",
             EVICTION,
-            Scenario.EVICTED_NODES,
+            JournalScenario.EVICTED_NODES,
             edit(
                 "WriterSession",
                 "fencing.requireNotFenced(job.sender);",
@@ -84,7 +84,7 @@ final class StoreMutants {
         mutant(
             "a new writer forgets the evicted nodes",
             EVICTION,
-            Scenario.EVICTED_NODES,
+            JournalScenario.EVICTED_NODES,
             edit(
                 "FencedNodes",
                 "new RecordInput(value).list(RecordInput::number)",
@@ -92,32 +92,32 @@ final class StoreMutants {
         mutant(
             "a recovery does not name the evicted nodes",
             EVICTION,
-            Scenario.EVICTED_NODES,
+            JournalScenario.EVICTED_NODES,
             edit("RequestSender", "carriesEvictions ?", "false ?")),
         mutant(
             "a recovery reads before the fencing of an evicted node is committed",
             EVICTION,
-            Scenario.FENCING,
+            JournalScenario.FENCING,
             edit("NodeFencing", "pipeline.lastCommitted() >= fencingBatch", "true")),
         mutant(
             "a writer ignores the evicted nodes in its own placement table",
             EVICTION,
-            Scenario.FENCING,
+            JournalScenario.FENCING,
             edit("WriterActor", "session.learnEvictions(setup.evictions().get());", "")),
         mutant(
             "a peer starts with a store that is behind its checkpoint",
             CHECKPOINT,
-            Scenario.LOST_STORES,
+            JournalScenario.LOST_STORES,
             edit("FenceFormat", "data.get().requireStored(fence);", "")),
         mutant(
             "a checkpoint does not wait for a flush of the event store",
             CHECKPOINT,
-            Scenario.CRASHES_AFTER_CHECKPOINTS,
+            JournalScenario.CRASHES_AFTER_CHECKPOINTS,
             edit("SnapshotWriter", "diskState.ifPresent(DiskState::flush);", "")),
         mutant(
             "a checkpoint's flush leaves out the queued batches",
             CHECKPOINT,
-            Scenario.CRASHES_AFTER_CHECKPOINTS,
+            JournalScenario.CRASHES_AFTER_CHECKPOINTS,
             edit(
                 "Replica",
                 "locked(this::upToDate).ifPresent",

@@ -26,23 +26,23 @@ final class TableMutants {
         mutant(
             "view: a commit passes although a range has changed",
             SERIAL,
-            Scenario.OVERLAPPING_RANGES,
+            JournalScenario.OVERLAPPING_RANGES,
             edit("CommitRules", "allMatch(this::isUnchanged)", "allMatch(any -> true)")),
         mutant(
                 "view: a range is checked only by the number of its rows",
                 SERIAL,
-                Scenario.OVERLAPPING_RANGES,
+                JournalScenario.OVERLAPPING_RANGES,
                 edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()"))
             .withFirstSeed(6),
         mutant(
             "view: a range is checked only by its newest row",
             SERIAL,
-            Scenario.VIEW_CHANGE,
+            JournalScenario.VIEW_CHANGE,
             edit(ROWS, "revisions.getCount(), newest", "read.count(), newest")),
         mutant(
             "view: a query misses the changes of earlier envelopes in its transaction",
             SERIAL,
-            Scenario.OVERLAPPING_RANGES,
+            JournalScenario.OVERLAPPING_RANGES,
             edit(
                 "HandlerCall",
                 "found.addAll(buffer.changes.find(range, limit, changes::has));",
@@ -50,7 +50,7 @@ final class TableMutants {
         mutant(
             "view: an update by a query takes its row from an older lookup",
             SERIAL,
-            Scenario.ROW_BUFFER,
+            JournalScenario.ROW_BUFFER,
             edit(
                 "HandlerCall",
                 "isChanged(match.key()) ? valueOf(match.key()) : match.value()",
@@ -58,17 +58,17 @@ final class TableMutants {
         mutant(
             "view: a read does not wait while a large change is applied",
             WHOLE,
-            Scenario.LARGE_CHANGES,
+            JournalScenario.LARGE_CHANGES,
             edit("LargeChangeRules", "return isUnfinishedIn(build);", "return false;")),
         mutant(
             "view: a page has parts from before and after a large change",
             WHOLE,
-            Scenario.LARGE_CHANGES,
+            JournalScenario.LARGE_CHANGES,
             edit("ViewReads", "latest != largeChange.orElse(latest)", "false")),
         mutant(
             "view: a write passes a large change that is half applied",
             WHOLE,
-            Scenario.VIEW_CHANGE,
+            JournalScenario.VIEW_CHANGE,
             edit(
                 RULES,
                 "LargeChangeRules.finish(build).orElseGet(() -> rules.decideWrite(write))",
@@ -76,17 +76,17 @@ final class TableMutants {
         mutant(
             "view: an export has the applied part of a large change",
             WHOLE,
-            Scenario.LARGE_CHANGES,
+            JournalScenario.LARGE_CHANGES,
             edit("ProjectionContent", "whole(projection.name()) .scan(", "scan(")),
         mutant(
             "view: a new writer leaves a large change half applied",
             WHOLE,
-            Scenario.VIEW_CHANGE,
+            JournalScenario.VIEW_CHANGE,
             edit(CHANGE, "change.put(idKeys.sweepMark(), sweepFrom);", "")),
         mutant(
             "view: the offsets of a large change move before its rows",
             WHOLE,
-            Scenario.VIEW_CHANGE,
+            JournalScenario.VIEW_CHANGE,
             edit(
                 CHANGE,
                 "change.followWith(afterCommit);",
@@ -94,12 +94,12 @@ final class TableMutants {
         mutant(
             "view: a range of tombstones is proven by a snapshot that lacks an earlier write",
             NO_MISS,
-            Scenario.EMPTY_RANGES,
+            JournalScenario.EMPTY_RANGES,
             edit(RANGES, "range.watchedSince <= snapshot.atLeast", "true")),
         mutant(
             "view: an older snapshot jumps over keys that were deleted after it",
             NO_MISS,
-            Scenario.EMPTY_RANGES,
+            JournalScenario.EMPTY_RANGES,
             edit(RANGES, "range.provenAt <= snapshot.atLeast", "range.provenAt != UNPROVEN")));
   }
 }

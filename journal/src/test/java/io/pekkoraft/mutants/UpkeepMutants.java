@@ -29,22 +29,22 @@ final class UpkeepMutants {
         mutant(
             "the scrub ignores the checksum of a table",
             FOUND,
-            Scenario.UNREAD_DAMAGE,
+            JournalScenario.UNREAD_DAMAGE,
             edit("TableScan", "files.verify(table);", "")),
         mutant(
             "an outvoted replica goes on",
             FOUND,
-            Scenario.DIVERGENCE,
+            JournalScenario.DIVERGENCE,
             edit("ReplicaComparison", "span.verdict() == ComparisonResult.OUTVOTED", "false")),
         mutant(
             "an interrupted comparison continues after a difference",
             FOUND,
-            Scenario.VOTES,
+            JournalScenario.VOTES,
             edit("KeyCheck", "if (worst == ComparisonResult.SOUND) {", "if (true) {")),
         mutant(
             "a majority of the answers outvotes a replica",
             KEPT,
-            Scenario.DIVERGENCE,
+            JournalScenario.DIVERGENCE,
             edit(
                 "SpanComparison",
                 "ComparisonResult.of(own, answers, replicas())",
@@ -52,7 +52,7 @@ final class UpkeepMutants {
         mutant(
             "each replica is compared at a batch of its own",
             KEPT,
-            Scenario.BUSY_SCRUB,
+            JournalScenario.BUSY_SCRUB,
             edit(
                 "SpanComparison",
                 "node.digest(handle, batch,",
@@ -60,7 +60,7 @@ final class UpkeepMutants {
         mutant(
             "damaged files are deleted without a sound quorum",
             KEPT,
-            Scenario.LAST_COPIES,
+            JournalScenario.LAST_COPIES,
             edit(
                 "QuarantineWatch",
                 "if (!hasQuorum) { return Recovery.AT_RISK;",
@@ -68,7 +68,7 @@ final class UpkeepMutants {
         mutant(
             "outvoted files are deleted before they are released",
             KEPT,
-            Scenario.QUARANTINE_WATCH,
+            JournalScenario.QUARANTINE_WATCH,
             edit("QuarantineWatch", "&& !found.entry().isOutvoted()", "")));
   }
 
@@ -77,62 +77,62 @@ final class UpkeepMutants {
         mutant(
             "an erasure leaves the Raft log",
             DEADLINE,
-            Scenario.FOLLOWER_IS_DOWN,
+            JournalScenario.FOLLOWER_IS_DOWN,
             edit(REPLICA_PASS, "peer.discardLog(through);", "")),
         mutant(
             "an erasure waits for a follower beyond its deadline",
             DEADLINE,
-            Scenario.FOLLOWER_IS_DOWN,
+            JournalScenario.FOLLOWER_IS_DOWN,
             edit("ErasureSchedule", "return Patience.NONE;", "")),
         mutant(
             "an erasure rewrites the batches that a checkpoint retains",
             DEADLINE,
-            Scenario.ERASED_CHECKPOINTS,
+            JournalScenario.ERASED_CHECKPOINTS,
             edit(REPLICA_PASS, "erasure.get().hasRetainedWrites()", "false")),
         mutant(
             "an erasure leaves the checkpoints that were made while it ran",
             DEADLINE,
-            Scenario.ERASED_CHECKPOINTS,
+            JournalScenario.ERASED_CHECKPOINTS,
             edit(PASS, "checkpoints.addAll(OldCheckpoint.allOf(node, replica));", "")),
         mutant(
             "an erasure does not wait for older views",
             DEADLINE,
-            Scenario.OPEN_VIEW,
+            JournalScenario.OPEN_VIEW,
             edit(REPLICA_PASS, "erasure.get().whenHandlesEnd()", "() -> true")),
         mutant(
             "an erasure leaves an unfinished copy",
             DEADLINE,
-            Scenario.ABANDONED_COPY,
+            JournalScenario.ABANDONED_COPY,
             edit(REPLICA_PASS, "node.schedule().isStalled(lastCopyProgress, node.now())", "false")),
         mutant(
             "a requested erasure waits for the lease of an abandoned checkpoint",
             DEADLINE,
-            Scenario.REQUEST_AND_ABANDONED_CHECKPOINT,
+            JournalScenario.REQUEST_AND_ABANDONED_CHECKPOINT,
             edit("OldCheckpoint", "patience.endsStalledCopies()", "false")),
         mutant(
             "a requested erasure waits for a stalled copy",
             DEADLINE,
-            Scenario.REQUEST_AND_ABANDONED_COPY,
+            JournalScenario.REQUEST_AND_ABANDONED_COPY,
             edit(REPLICA_PASS, "patience.endsStalledCopies()", "patience == Patience.NONE")),
         mutant(
             "an erasure leaves a copy that has no bytes yet",
             DEADLINE,
-            Scenario.LATE_COPY,
+            JournalScenario.LATE_COPY,
             edit(REPLICA_PASS, "peer.replica().discardCopy(); erasure =", "erasure =")),
         mutant(
             "an erasure leaves the outvoted files",
             DEADLINE,
-            Scenario.DIVERGENCE,
+            JournalScenario.DIVERGENCE,
             edit(PASS, "quarantine.release(\"An erasure\");", "")),
         mutant(
             "a replica that leaves a node leaves no mark",
             DEADLINE,
-            Scenario.MOVED_REPLICA,
+            JournalScenario.MOVED_REPLICA,
             edit("NodeStore", "dropped::add", "(mark, mayHaveMissed) -> {}")),
         mutant(
             "a requested erasure stays confirmed after a new copy",
             DEADLINE,
-            Scenario.REQUEST_AND_COPY,
+            JournalScenario.REQUEST_AND_COPY,
             edit("ErasureJob", "it.containsAll(ErasurePass.holdings(node))", "true")));
   }
 }

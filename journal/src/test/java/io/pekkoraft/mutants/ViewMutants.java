@@ -29,17 +29,17 @@ final class ViewMutants {
         mutant(
             "projection: a commit passes although its offset has moved",
             FOLD,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(COMMITS, "offset.revision() != before.revision() + 1", "false")),
         mutant(
             "projection: the commit of a rival counts as an earlier attempt",
             FOLD,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(COMMITS, "offset.equals(before)", "offset.revision() == before.revision()")),
         mutant(
             "projection: the last record of a partition is processed again",
             FOLD,
-            Scenario.PARTITIONS,
+            JournalScenario.PARTITIONS,
             edit(
                 OFFSETS,
                 "next.longValue() <= last.longValue()",
@@ -47,17 +47,17 @@ final class ViewMutants {
         mutant(
             "projection: a run adopts a rival's offset while its own records wait for their commit",
             FOLD,
-            Scenario.PARTITIONS,
+            JournalScenario.PARTITIONS,
             edit(OFFSETS, "(isCommitted || !isExact)", "true")),
         mutant(
             "projection: a run goes on although the offset of a partition was set",
             FOLD,
-            Scenario.PARTITIONS,
+            JournalScenario.PARTITIONS,
             edit(OFFSETS, "offset.run() == 0", "false")),
         mutant(
             "projection: a commit passes although a row has changed",
             FOLD,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(
                 COMMITS,
                 "read.revision() != revisionOf(read.key())",
@@ -65,7 +65,7 @@ final class ViewMutants {
         mutant(
             "projection: a row that was read as absent is not checked",
             FOLD,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(
                 COMMITS,
                 "read.revision() != revisionOf(read.key())",
@@ -73,17 +73,17 @@ final class ViewMutants {
         mutant(
             "projection: a run counts as the only writer although another has written",
             FOLD,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(COMMITS, "run == view.lastWriter()", "true")),
         mutant(
             "projection: the only writer does not look for the index entries of a row",
             INDEX,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(COMMITS, "!view.indexes().mayHaveEntries()", "true")),
         mutant(
             "projection: the changes of a failed handler are committed",
             FOLD,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(
                 "RowBuffer",
                 "if (thrown.isPresent()) {",
@@ -91,17 +91,17 @@ final class ViewMutants {
         mutant(
             "projection: the skip of a view is not recorded",
             SKIPS,
-            Scenario.SKIPPING_RIVALS,
+            JournalScenario.SKIPPING_RIVALS,
             edit("ViewProcessing", "run.skips.addEach(skipped, skip.get());", "")),
         mutant(
             "projection: an event is skipped with the part that has the same offset",
             SKIPS,
-            Scenario.INTAKE,
+            JournalScenario.INTAKE,
             edit("EnvelopeTracker", "it.ofEarlier() != offset", "true")),
         mutant(
             "projection: a run with many pending envelopes counts as idle",
             FOLD,
-            Scenario.INTAKE,
+            JournalScenario.INTAKE,
             edit(
                 "EnvelopeTracker",
                 "lastCommitted.get() >= lastAccepted.get()",
@@ -109,12 +109,12 @@ final class ViewMutants {
         mutant(
             "projection: the skip of a handler is not recorded",
             SKIPS,
-            Scenario.SKIPPING_RIVALS,
+            JournalScenario.SKIPPING_RIVALS,
             edit("HandlerProcessing", "run.skips.add(one, it)", "{}")),
         mutant(
             "projection: a view passes an unreadable event without a record",
             SKIPS,
-            Scenario.UNREADABLE_EVENT,
+            JournalScenario.UNREADABLE_EVENT,
             edit(
                 "ViewWriter",
                 "offsets, skips, Optional.of(transaction)",
@@ -122,22 +122,22 @@ final class ViewMutants {
         mutant(
             "projection: a skip is recorded before an offset passes it",
             SKIPS,
-            Scenario.UNREADABLE_EVENT,
+            JournalScenario.UNREADABLE_EVENT,
             edit("RunSkips", "it.getKey() <= reached", "true")),
         mutant(
             "projection: a skip beyond the bound of the list is forgotten",
             SKIPS,
-            Scenario.SKIP_LIST,
+            JournalScenario.SKIP_LIST,
             edit(SKIP_RULES, "summary = summary.plusUnlisted(1);", "")),
         mutant(
             "projection: a view does not show that its offset was set by hand",
             SKIPS,
-            Scenario.SKIP_LIST,
+            JournalScenario.SKIP_LIST,
             edit(SKIP_RULES, "summary = summary.moved();", "")),
         mutant(
             "projection: an envelope is skipped because the store is unavailable",
             "own: a strategy skips an envelope only for a fault of its own",
-            Scenario.RECOVERY_RULE,
+            JournalScenario.RECOVERY_RULE,
             edit(
                 "RecoveryRule",
                 "noneMatch(RecoveryRule::isFaultOfOthers)",
@@ -145,17 +145,17 @@ final class ViewMutants {
         mutant(
             "projection: a commit of an earlier generation passes",
             FOLD,
-            Scenario.MISSED_REBUILD,
+            JournalScenario.MISSED_REBUILD,
             edit("ProjectionRules", "!build.is(commit.buildNumber())", "false")),
         mutant(
             "projection: a repeated commit is decided anew",
             FOLD,
-            Scenario.LOST_COMMIT_REPLY,
+            JournalScenario.LOST_COMMIT_REPLY,
             edit(COMMITS, "repeated++;", "")),
         mutant(
             "projection: a changed row keeps its old index entry",
             INDEX,
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(
                 COMMITS,
                 "batch.delete(keys.indexEntry(indexKey, key));",
@@ -163,22 +163,22 @@ final class ViewMutants {
         mutant(
             "projection: a backfill indexes the former value of a rewritten row",
             INDEX,
-            Scenario.NEW_INDEX,
+            JournalScenario.NEW_INDEX,
             edit(COMMITS, "row.revision() != revisionOf(row.key())", "revisionOf(row.key()) == 0")),
         mutant(
             "projection: an index stays complete when a row is written without it",
             INDEX,
-            Scenario.NEW_INDEX,
+            JournalScenario.NEW_INDEX,
             edit(COMMITS, "view = view.declaring(transaction.indexes(), revision);", "")),
         mutant(
             "index: a function that throws in the backfill keeps all new indexes unfilled",
             BESIDE,
-            Scenario.FAILED_INDEX,
+            JournalScenario.FAILED_INDEX,
             edit(ROW_CODEC, "id -> true", "id -> false")),
         mutant(
             "index: a failed step of the backfill ends the run",
             BESIDE,
-            Scenario.FAILED_BACKFILL,
+            JournalScenario.FAILED_BACKFILL,
             edit(
                 "ProjectionRun",
                 "onExecutor(() -> upkeep(state))",
@@ -186,32 +186,32 @@ final class ViewMutants {
         mutant(
             "index: a failed index stops the event that writes the row",
             BESIDE,
-            Scenario.FAILED_INDEX,
+            JournalScenario.FAILED_INDEX,
             edit(ROW_CODEC, "indexFailures::mayFail", "id -> false")),
         mutant(
             "index: an index counts as complete although it has failed on a row",
             INDEX,
-            Scenario.FAILED_INDEX_RULES,
+            JournalScenario.FAILED_INDEX_RULES,
             edit(COMMITS, "failedRows.merge(id, 1L, Long::sum)", "{}")),
         mutant(
             "index: the backfill of a new index breaks an index in use",
             BESIDE,
-            Scenario.FAILED_INDEX_RULES,
+            JournalScenario.FAILED_INDEX_RULES,
             edit(COMMITS, ".filter(before::isComplete);", ".filter(id -> false);")),
         mutant(
             "index: a corrected release does not fill a failed index",
             INDEX,
-            Scenario.FAILED_INDEX_RULES,
+            JournalScenario.FAILED_INDEX_RULES,
             edit("RegistrationRules", "ids.stream().anyMatch(view.indexes()::hasFailed)", "false")),
         mutant(
             "retire: an instance that starts again stays retired",
             RETIRED,
-            Scenario.RETIREMENT_RULES,
+            JournalScenario.RETIREMENT_RULES,
             edit("InstanceRules", "before.withGivenUp(false)", "before")),
         mutant(
             "retire: a late request retires an instance that has started again",
             RETIRED,
-            Scenario.RETIREMENT_RULES,
+            JournalScenario.RETIREMENT_RULES,
             edit(
                 "InstanceRules",
                 "state.offsetOf(request.key()).revision() != request.basedOn()",
@@ -219,33 +219,33 @@ final class ViewMutants {
         mutant(
             "retire: slices are given up although others of their type are read",
             RETIRED,
-            Scenario.RETIREMENT_RULES,
+            JournalScenario.RETIREMENT_RULES,
             edit(
                 "SourcePositions", "it -> types.contains(it.feed().inAllSlices())", "it -> false")),
         mutant(
             "retire: a view that lacks the events of a retired instance counts as complete",
             FOLD,
-            Scenario.RETIRED_INSTANCE,
+            JournalScenario.RETIRED_INSTANCE,
             edit("DeletionDiagnosis", "lacksEvents ? Gap.ACCEPTED : Gap.NONE", "Gap.NONE")),
         mutant(
             "retire: the status has no problem while a stopped instance holds deletions",
             RETIRED,
-            Scenario.RETIRED_INSTANCE,
+            JournalScenario.RETIRED_INSTANCE,
             edit("ProjectionProblems", "status.heldBack().isEmpty() || idle.isEmpty()", "true")),
         mutant(
             "projection: a reservation holds no other instance back",
             "own: each instance of a projection makes progress",
-            Scenario.SLOW_INSTANCE,
+            JournalScenario.SLOW_INSTANCE,
             edit(COMMITS, "other.blocks(own, now)", "false")),
         mutant(
             "projection: a commit may precede its events in the order",
             "own: a restored view is not ahead of the restored events",
-            Scenario.VIEW_WITH_SLOW_CLOCK,
+            JournalScenario.VIEW_WITH_SLOW_CLOCK,
             edit("ClockedCalls", "node.clock().latest()", "0")),
         mutant(
             "projection: an offset is stored although its handler has failed",
             "own: a projection processes each event at least once",
-            Scenario.RIVAL_INSTANCES,
+            JournalScenario.RIVAL_INSTANCES,
             edit(
                 "HandlerProcessing",
                 "Optional.ofNullable(ExceptionCauses.unwrapped(failure))",
