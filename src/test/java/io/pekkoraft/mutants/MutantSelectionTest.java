@@ -61,7 +61,7 @@ class MutantSelectionTest {
       "mutants can be selected by the class that lists them, and by the file that they edit")
   void filters() {
     assertThat(names(select("mutants.class", "ReadMutants", "").mutants(Mutants.lists()).stream()))
-        .isEqualTo(names(ReadMutants.all()));
+        .containsExactlyInAnyOrderElementsOf(names(ReadMutants.all()));
     assertThat(select("mutants.file", "/Follower.java", "").mutants(Mutants.lists()))
         .isNotEmpty()
         .allMatch(

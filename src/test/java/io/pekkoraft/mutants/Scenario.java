@@ -15,6 +15,7 @@ import io.pekkoraft.testkit.VersionScenarios;
 import java.util.function.LongConsumer;
 
 /** The scenarios that catch the mutants of the Raft library. */
+@SuppressWarnings("ImmutableEnumChecker") // The scenarios have no state.
 enum Scenario implements SeededScenario {
   CHAOS(200, Scenarios::chaos),
   SHORT_TIMEOUTS(100, Scenarios::shortTimeouts),

@@ -4,6 +4,7 @@ import io.pekkoraft.testkit.DowningScenarios;
 import java.util.function.LongConsumer;
 
 /** The scenarios that catch the mutants of the cluster module. */
+@SuppressWarnings("ImmutableEnumChecker") // The scenarios have no state.
 enum ClusterScenario implements SeededScenario {
   JOURNAL_OF_MOVE_TARGET(1, new UnitTests("cluster.placement.node.RecoveredGroupCheckTest")),
   OUTDATED_REPLICAS(1, new UnitTests("cluster.placement.OutdatedReplicasTest")),

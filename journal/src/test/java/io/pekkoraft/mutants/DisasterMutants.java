@@ -55,7 +55,10 @@ final class DisasterMutants {
             "a planned promotion ignores the erasures of the former cluster",
             ERASURE,
             JournalScenario.FAILOVER_AFTER_ERASURE,
-            edit("Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
+            edit(
+                "Promotion",
+                "losses.isEmpty() ? lastErasure(isComplete)",
+                "false ? lastErasure(isComplete)")),
         mutant(
             "a restored machine group continues at the index of its snapshot",
             RISING,

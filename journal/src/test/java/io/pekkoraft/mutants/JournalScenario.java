@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.function.LongConsumer;
 
 /** The scenarios that catch the mutants of the journal. */
+@SuppressWarnings("ImmutableEnumChecker") // The scenarios have no state.
 enum JournalScenario implements SeededScenario {
   VIEW_WAITS(1, new UnitTests("projection.view.ViewWaitTest")),
   VIEW_WAITS_IN_ONE_GROUP(1, new UnitTests("projection.view.ViewWaitInOneGroupTest")),

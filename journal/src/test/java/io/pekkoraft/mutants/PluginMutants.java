@@ -66,8 +66,8 @@ final class PluginMutants {
             JournalScenario.ACTORS,
             edit(
                 JOURNAL,
-                "order.run(id, new JournalWrite(store, id, writes)::start)",
-                "new JournalWrite(store, id, writes).start()")),
+                "order.run(id, new JournalWrite(store, id, writes, repairedAt)::start)",
+                "new JournalWrite(store, id, writes, repairedAt).start()")),
         mutant(
             "plugin: a write keeps the events that were read before it",
             NO_FAILURE,
