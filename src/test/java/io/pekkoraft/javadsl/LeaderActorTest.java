@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * is the leader. These tests use a real peer. The simulation tests cover elections and partitions.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class LeaderActorTest {
   private static final PeerId P1 = PeerId.of("p1");
 

@@ -3,7 +3,6 @@ package io.pekkoraft.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -13,7 +12,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
 class ClientScenariosTest {
   /** The seed decides whether the leader or a follower is cut off. */
   private static final int SEEDS = Math.max(2, Seeds.count(6));

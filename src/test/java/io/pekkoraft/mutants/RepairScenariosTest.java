@@ -2,8 +2,8 @@ package io.pekkoraft.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.EnumSet;
 import java.util.stream.Stream;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class RepairScenariosTest {
   private static final int SEEDS = Seeds.count(6);
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
@@ -15,9 +15,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * {@link LeaderActorScenarios} in the simulator. {@link NotificationChaos} tests the same feature
  * under random faults.
  */
-@Slow
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@FullTier
 class LeaderActorSimulationTest {
   private static void overSeeds(LongConsumer scenario) {
     LongStream.rangeClosed(1, Seeds.count(4)).forEach(scenario);

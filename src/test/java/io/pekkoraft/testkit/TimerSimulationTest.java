@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
-@Slow
+@FullTier
 class TimerSimulationTest {
   private static void overSeeds(LongConsumer scenario) {
     LongStream.rangeClosed(1, Seeds.count(8)).forEach(scenario);

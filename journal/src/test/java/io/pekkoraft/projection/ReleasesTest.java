@@ -5,7 +5,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Slices;
@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
  * instances, one after the other. Meanwhile, events are written, and readers of both the old and
  * the new release query the view.
  */
-@Slow
+@FullTier
 class ReleasesTest extends ProjectionFixture {
   /**
    * The fields of all releases, because one actor system has one class for a row. A release writes

@@ -63,8 +63,8 @@ import picocli.CommandLine;
 
 /**
  * Tests the output of {@code ctl} by running each {@link Transcript} in {@code
- * src/test/resources/transcripts} against real nodes. After changing the output of a command, run
- * this test with {@code -Dgolden=write} to update the transcripts, and review the diff.
+ * cli/src/test/resources/transcripts} against real nodes. After changing the output of a command,
+ * run this test with {@code -Dgolden=write} to update the transcripts, and review the diff.
  */
 @FullTier
 class CtlTranscriptsTest {

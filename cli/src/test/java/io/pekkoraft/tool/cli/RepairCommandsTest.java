@@ -10,11 +10,11 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Repairs;
-import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
@@ -86,7 +86,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * The tests share one store, which runs on a single node.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Slow
+@FullTier
 class RepairCommandsTest {
   @TempDir static Path directory;
   @AutoClose private PersistenceSystems systems;

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.function.Executable;
  * and similar values, and {@link VaryingOutput} defines which of them the comparison ignores.
  */
 final class Transcript {
-  static final Path DIRECTORY = Path.of("src/test/resources/transcripts");
+  static final Path DIRECTORY = Path.of("cli/src/test/resources/transcripts");
 
   private static final String PROMPT = "$ pekko-raft ctl ";
   private static final String UNTIL = "  # until: ";

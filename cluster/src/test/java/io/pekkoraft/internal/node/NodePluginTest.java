@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.Slow;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.node.ClusterNode;
@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts a real node with a plug-in that contributes one item of each kind. */
-@Slow
+@FullTier
 class NodePluginTest {
   @TempDir private Path directory;
   private ActorSystem<Void> system;

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.migration.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * edited files. The tests run without an event store.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class ExportFileTest {
   private static final long TIME = Offsets.at(TestEvents.START_MICROS);
   private static final long OF_A = Offsets.next(TIME, Slices.sliceOf("a"));

@@ -8,12 +8,12 @@ import static io.pekkoraft.internal.store.TestEvents.recover;
 import static io.pekkoraft.internal.store.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Slow
+@FullTier
 class EventWriterTest {
   /** Two events of this size need two batches, so that several batches are in flight. */
   private static final int HALF_A_BATCH = TestEvents.MAX_BATCH_BYTES / 2;

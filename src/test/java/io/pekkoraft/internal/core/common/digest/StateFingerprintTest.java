@@ -11,6 +11,7 @@ import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.SnapshotFormat;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -59,6 +60,7 @@ import org.pcollections.TreePVector;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("ArrayRecordComponent") // Applications write such records.
+@FullTier
 class StateFingerprintTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
