@@ -27,12 +27,11 @@ class RaftSettingsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "placement.replicas, 5",
+    "placement.allow-ephemeral-storage, off",
     "data-dir, /mnt/other",
     "temporary-data-dir, on",
     "memory-budget, 1 GiB",
     "node.tcp.max-frame-size, 64 MiB",
-    "archive.machine-interval, 10s",
     "tls.certificate, node.pem"
   })
   @DisplayName("one group can't override a setting of the whole node, which it would not get")
@@ -45,7 +44,7 @@ class RaftSettingsTest {
   @Test
   @DisplayName("one group can override its own settings, and repeat the values of the node")
   void settingOfGroup() {
-    var settings = with("client.timeout = 1m, reads.lease = on, placement.replicas = 3");
+    var settings = with("client.timeout = 1m, reads.lease = on, memory-budget = auto");
 
     assertThat(settings.config().getDuration("client.timeout")).hasMinutes(1);
     assertThat(settings.config().getBoolean("reads.lease")).isTrue();

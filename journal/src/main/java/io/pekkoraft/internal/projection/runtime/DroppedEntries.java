@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.JournalDispatchers;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.view.LocalInstances;
@@ -114,7 +114,7 @@ final class DroppedEntries {
             Behaviors.<Message>setup(context ->
                 Behaviors.withTimers(timers -> new Phases(context.getSelf(), timers).idle())),
             LocalInstances.get(run.system).newActorName("raft-dropped-entries"),
-            RaftDispatchers.PROJECTIONS);
+            JournalDispatchers.PROJECTIONS);
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.JournalDispatchers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.store.client.PayloadCodec;
@@ -107,7 +107,8 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
       var supervised =
           Behaviors.supervise(withActor.behavior()).onFailure(SupervisorStrategy.restart());
       var name = LocalInstances.get(run.system).newActorName("raft-projection-handler");
-      withActor.setActor(run.system.systemActorOf(supervised, name, RaftDispatchers.PROJECTIONS));
+      withActor.setActor(
+          run.system.systemActorOf(supervised, name, JournalDispatchers.PROJECTIONS));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.projection.runtime;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.common.util.JournalDispatchers;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -497,7 +498,7 @@ final class InstanceActor<O, E> {
   // Failure handling
 
   private Behavior<Message> failedToStart(Throwable cause) {
-    RaftDispatchers.projections(system)
+    JournalDispatchers.projections(system)
         .execute(() -> projection.tell(observer -> observer.failed(id, cause)));
     return failed(cause);
   }

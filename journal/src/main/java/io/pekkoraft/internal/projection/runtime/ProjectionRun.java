@@ -3,8 +3,8 @@ package io.pekkoraft.internal.projection.runtime;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.JournalDispatchers;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Violation;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
@@ -188,7 +188,7 @@ final class ProjectionRun<O, E> {
             feeds -> failingRun(starts.of(feeds)),
             dropped,
             start -> gaps.record(id.key(), start));
-    this.executor = RaftDispatchers.projections(system);
+    this.executor = JournalDispatchers.projections(system);
   }
 
   // The steps of a run, from start to finish
@@ -223,7 +223,7 @@ final class ProjectionRun<O, E> {
   }
 
   static Attributes ownDispatcher() {
-    return ActorAttributes.dispatcher(RaftDispatchers.PROJECTIONS_ID);
+    return ActorAttributes.dispatcher(JournalDispatchers.PROJECTIONS_ID);
   }
 
   private CompletionStage<Source<Done, NotUsed>> begin(boolean isStepwise) {

@@ -4,8 +4,8 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.JournalDispatchers;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.values.ValueType;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
@@ -145,7 +145,7 @@ public final class ViewWriter {
     this.run = run;
     this.codec = codec;
     this.clock = ClusterClock.get(system);
-    this.handlers = RaftDispatchers.projections(system);
+    this.handlers = JournalDispatchers.projections(system);
     this.maxDiscardedCalls = InternalLimits.ofNode(system.settings().config()).maxDiscardedCalls();
   }
 

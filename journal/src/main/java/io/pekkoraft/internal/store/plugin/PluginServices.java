@@ -4,7 +4,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.JournalDispatchers;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.group.EntityTraffic;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
@@ -67,7 +67,7 @@ public final class PluginServices implements Extension {
     this.sections = new PluginSections(system.settings().config());
     this.codec = new PayloadCodec(system);
     this.traffic = EntityTraffic.get(system);
-    this.serializers = RaftDispatchers.newEntityExecutor(system);
+    this.serializers = JournalDispatchers.newEntityExecutor(system);
   }
 
   public static PluginServices get(ClassicActorSystemProvider system) {

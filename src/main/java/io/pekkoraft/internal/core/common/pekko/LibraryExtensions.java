@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.core.common.pekko;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.core.common.util.OptionalModule;
 import java.util.List;
 
 /**
@@ -26,9 +25,9 @@ public final class LibraryExtensions {
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       return;
     }
-    // Only the cluster module has a typed extension.
+    // Only the cluster module, which defines the section "downing", has a typed extension.
     var sections =
-        OptionalModule.CLUSTER.isPresent()
+        config.hasPath("pekko-raft.downing")
             ? List.of("pekko", "pekko.actor.typed")
             : List.of("pekko");
     for (var section : sections) {

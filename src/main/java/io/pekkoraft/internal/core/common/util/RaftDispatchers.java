@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.core.common.util;
 
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -34,15 +33,6 @@ public final class RaftDispatchers {
   public static final DispatcherSelector CLIENTS =
       DispatcherSelector.fromConfig("pekko-raft.client-dispatcher");
 
-  public static final String PROJECTIONS_ID = "pekko-raft.projection-dispatcher";
-
-  /**
-   * The dispatcher for the application's code in projections. That code may block indefinitely, so
-   * only projections use this dispatcher.
-   */
-  public static final DispatcherSelector PROJECTIONS =
-      DispatcherSelector.fromConfig(PROJECTIONS_ID);
-
   /** The id of the dispatcher that {@link #timers} returns. */
   public static final String TIMERS_ID = "pekko.actor.internal-dispatcher";
 
@@ -54,10 +44,6 @@ public final class RaftDispatchers {
 
   public static ExecutionContextExecutor blocking(ActorSystem<?> system) {
     return system.dispatchers().lookup(BLOCKING);
-  }
-
-  public static ExecutionContextExecutor projections(ActorSystem<?> system) {
-    return system.dispatchers().lookup(PROJECTIONS);
   }
 
   /**
@@ -86,13 +72,5 @@ public final class RaftDispatchers {
    */
   public static ExecutionContextExecutor timers(ActorSystem<?> system) {
     return system.dispatchers().lookup(DispatcherSelector.fromConfig(TIMERS_ID));
-  }
-
-  /**
-   * Returns a new executor for the application's serializers, which may block. The executor
-   * normally uses one thread, and adds further threads while queued tasks are delayed.
-   */
-  public static Executor newEntityExecutor(ActorSystem<?> system) {
-    return CallbackExecutor.create(system, "pekko-raft.entity-dispatcher");
   }
 }

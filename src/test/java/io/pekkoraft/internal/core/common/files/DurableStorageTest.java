@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 class DurableStorageTest {
@@ -91,7 +90,7 @@ class DurableStorageTest {
         .hasMessageContainingAll("snapshots.dir", "in memory");
   }
 
-  private static ActorSystem<Void> start(String include, String settings) {
+  static ActorSystem<Void> start(String include, String settings) {
     var config =
         ConfigFactory.parseString(
                 """
@@ -105,18 +104,8 @@ class DurableStorageTest {
     return ActorSystem.create(Behaviors.empty(), "default", config);
   }
 
-  private static String lineThatKeepsTheData() {
+  static String lineThatKeepsTheData() {
     return "pekko-raft.data-dir = \"" + Path.of("data/journal").toAbsolutePath() + "\"";
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"pekko-raft", "pekko-raft-cluster", "pekko-raft-persistence"})
-  @DisplayName("a storing node does not start on the default directory, and names the line to add")
-  void defaultDirectory(String include) {
-    assertThatThrownBy(() ->
-            start(include, include.endsWith("persistence") ? "" : "pekko.actor.provider = cluster")
-                .terminate())
-        .hasStackTraceContaining(lineThatKeepsTheData());
   }
 
   @Test

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.OptionalModule;
 import io.pekkoraft.internal.node.RejoinExtension;
 import io.pekkoraft.internal.node.SettingsExtension;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.DisplayName;
@@ -27,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the configuration files of the modules fit together. */
+@FullTier
 class ModuleSettingsTest {
   private static final List<String> MODULES = List.of(".", "cluster", "journal");
   private static final String EXTENSIONS = "pekko.library-extensions";
@@ -128,6 +132,21 @@ class ModuleSettingsTest {
     var config = ConfigFactory.load(ConfigFactory.parseString(text));
 
     assertThatCode(() -> UnknownSettingsCheck.refuse(config)).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"placement.replicas, 5", "archive.machine-interval, 10s"})
+  @DisplayName("one group can't override a setting of the cluster or the journal")
+  void settingOfNode(String key, String value) {
+    var kit = ActorTestKit.create();
+    try {
+      var overrides = ConfigFactory.parseString(key + " = " + value);
+
+      assertThatThrownBy(() -> RaftSettings.create(kit.system(), overrides))
+          .hasMessageContainingAll(key, "application.conf");
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 
   @ParameterizedTest
