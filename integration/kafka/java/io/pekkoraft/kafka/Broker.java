@@ -79,10 +79,10 @@ final class Broker implements AutoCloseable {
     admin.deleteTopics(List.of(topic)).all().get();
   }
 
-  /** Deletes the first partition's records before an offset, as retention does. */
-  void deleteBefore(String topic, long offset) throws Exception {
-    var records = Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(offset));
-    admin.deleteRecords(records).all().get();
+  /** Deletes the first partition's records, as retention does. */
+  void deleteRecords(String topic) {
+    var records = Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(-1));
+    admin.deleteRecords(records).all().toCompletionStage().toCompletableFuture().join();
   }
 
   /** Commits an offset of the first partition, as a former consumer of the group might have. */

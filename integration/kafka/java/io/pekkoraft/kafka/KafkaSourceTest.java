@@ -253,10 +253,11 @@ class KafkaSourceTest {
     instance.tell(ProjectionBehavior.stopMessage());
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
   @DisplayName("a view that has lost records to retention cannot be read until that is accepted")
-  void retention() throws Exception {
-    var topic = new Topic("expired", Protocol.EAGER);
+  void retention(boolean isBeforeStart) throws Exception {
+    var topic = new Topic("expired-" + isBeforeStart, Protocol.EAGER);
     var view = View.of(topic.name, Long.class);
     var instance = spawnCounter(topic.name, topic.provider());
     topic.append();
@@ -265,8 +266,18 @@ class KafkaSourceTest {
     awaitUntil(() -> status(topic.name).state() == ProjectionStatus.State.STOPPED);
 
     topic.append();
-    broker.deleteBefore(topic.name, 42); // Two transactions of 20 records and a marker.
-    instance = spawnCounter(topic.name, topic.provider());
+    Runnable expire = () -> broker.deleteRecords(topic.name);
+    var provider = topic.provider();
+    if (isBeforeStart) {
+      expire.run();
+    } else {
+      provider.beforeOpening =
+          () -> {
+            expire.run();
+            topic.append();
+          };
+    }
+    instance = spawnCounter(topic.name, provider);
 
     awaitUntil(() -> status(topic.name).isIncomplete());
     assertThrows(CompletionException.class, () -> row(view, "count"));
@@ -302,7 +313,7 @@ class KafkaSourceTest {
   private static final class Topic {
     final String name;
     final Protocol protocol;
-    long written;
+    volatile long written;
 
     Topic(String name, Protocol protocol) throws Exception {
       this.name = name;

@@ -41,6 +41,9 @@ final class TopicProvider
   private final String topic;
   private volatile Set<String> verified = Set.of();
 
+  /** Runs after the projection has checked the broker, and before the consumer starts. */
+  volatile Runnable beforeOpening = () -> {};
+
   TopicProvider(ConsumerSettings<String, String> settings, String topic) {
     this.settings = settings;
     this.topic = topic;
@@ -49,6 +52,7 @@ final class TopicProvider
   @Override
   public CompletionStage<Source<ConsumerRecord<String, String>, NotUsed>> source(
       Supplier<CompletionStage<Optional<MergeableOffset<Long>>>> offset) {
+    beforeOpening.run();
     var subscription = Subscriptions.topics(topic).withPartitionAssignmentHandler(this);
     var later = CompletableFuture.delayedExecutor(500, MILLISECONDS);
     return completedStage(
