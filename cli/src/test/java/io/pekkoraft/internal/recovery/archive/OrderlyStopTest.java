@@ -43,11 +43,16 @@ class OrderlyStopTest {
   private int port;
 
   private void start(String data) throws Exception {
+    launch(data);
+    nodes.initAll();
+  }
+
+  /** Starts the nodes without waiting until they are ready. */
+  private void launch(String data) throws Exception {
     for (var name : NODES) {
       var system = nodes.start(name, directory.resolve(data).resolve(name));
       tickets = ClusterRaft.get(system).init("tickets", Tickets::new);
     }
-    nodes.initAll();
     port = await(RaftManagement.bind(nodes.system("n3"), "127.0.0.1", 0)).localAddress().getPort();
   }
 
@@ -125,7 +130,7 @@ class OrderlyStopTest {
       Files.delete(
           directory.resolve("standby/" + name + "/" + RestoredLocationCheck.RESTORED_FROM));
     }
-    start("standby");
+    launch("standby");
     awaitValue(() -> ctl("status").out(), it -> it.contains("Closed for writes: n1, n2, n3"));
     assertThat(ctl("open --force").exits(1).err()).contains("was closed by another cluster");
     assertThat(stops.promotion()).as("what keeps the former cluster closed").isPresent();
