@@ -46,7 +46,7 @@ class PomTest {
   @Test
   @DisplayName("the profile tests has all dependencies of the tests, and no others")
   void testDependencies() throws Exception {
-    assertThat(texts("//dependency[scope='test' and groupId!='io.pekkoraft']/artifactId"))
+    assertThat(texts("//dependency[scope='test']/artifactId"))
         .contains("junit-jupiter")
         .containsExactlyElementsOf(
             texts("//profile[id='tests']/dependencies/dependency/artifactId"));

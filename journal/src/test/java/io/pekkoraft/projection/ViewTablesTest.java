@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * Tests views that have several tables, and projection handlers that query those tables. The tests
  * run on RocksDB and use the public API.
  */
+@FullTier
 class ViewTablesTest extends ProjectionFixture {
   record Order(String customer, String name) implements CborSerializable {}
 
@@ -55,7 +56,6 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "one envelope renames 20 000 rows, in as many calls as for 2, and readers see all or none")
   void rename() throws Exception {
@@ -94,7 +94,6 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
-  @FullTier
   @DisplayName("one envelope changes 31 MiB, and a larger change is left to the recovery strategy")
   void largestChange() throws Exception {
     var view = View.of(name, byte[].class);

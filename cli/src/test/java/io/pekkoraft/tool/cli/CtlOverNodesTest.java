@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs {@code ctl} against three real nodes. {@link CtlTranscriptsTest} covers all commands. */
 class CtlOverNodesTest {
   @Test
-  @DisplayName("ctl status shows all nodes, and fails with the name of one that has been killed")
+  @DisplayName("ctl status shows all nodes, and names one that has been killed")
   void killedNode(@TempDir Path directory) throws Exception {
     try (var cluster = new LocalCluster(directory, "")) {
       cluster.configureSeedNodes();
@@ -35,7 +35,7 @@ class CtlOverNodesTest {
       cluster.kill("n3");
 
       var degraded = awaitValue(() -> Shell.run(status), it -> it.out().contains("is down: n3"));
-      assertThat(degraded.exitCode()).isNotZero();
+      assertThat(degraded.out()).containsPattern("n3 +down").contains("may fail: 0");
     }
   }
 }

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
 import io.pekkoraft.PeerId;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
+@FullTier
 class UnavailableGroupHttpTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.export.ExportLine.Selection;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * "whole" and "trimmed" have the events 1 to 4, and snapshots at 2 and 3. Event 1 of "trimmed" is
  * deleted.
  */
+@FullTier
 class EditedExportTest {
   private static final String DEPOSIT =
       "{\"amount\":900,\"id\":1152921504606846977,\"rate\":0.12345678901234567891,\"fee\":7.90}";
