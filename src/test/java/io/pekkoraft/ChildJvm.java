@@ -15,6 +15,7 @@ public final class ChildJvm {
   private static final List<String> OPTIONS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
+          "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", // For Artery in Pekko 2.
           // The property, unlike the option, is also accepted by the older Java of Cassandra.
           "-Dsun.misc.unsafe.memory.access=allow",
           "-XX:TieredStopAtLevel=1",

@@ -632,6 +632,9 @@ class ArchitectureTest {
               "io.pekkoraft.internal.core.raft.serialization.ChangedValueWarning")
           .and() // The base of the real journals; the simulator has its own.
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.core.common.pekko.DirectJournal")
+          .and() // They only adapt the type of a future that the plugin completes.
+          .haveNameNotMatching(
+              ".*\\.(PluginFuture|Pekko2Journal|Pekko2SnapshotStore|Portable(Journal|SnapshotStore))")
           .and() // A check at the start of a real node; no peer calls it.
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.core.common.pekko.MailboxHooks")
           .should(

@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.core.common.pekko.PortableJournal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
-import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
@@ -22,13 +22,13 @@ import scala.jdk.javaapi.CollectionConverters;
  * node's simulated {@link Disk}. Events are serialized by their production serializers, so that a
  * simulated run also tests the stored format.
  */
-final class DiskJournal extends AsyncWriteJournal {
+final class DiskJournal extends PortableJournal {
   private final Node node =
       Objects.requireNonNull(World.currentNode(), "DiskJournal works only in a simulated node.");
   private final Serialization serialization = SerializationExtension.get(context().system());
 
   @Override
-  public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
+  protected Future<Iterable<Optional<Exception>>> writeMessages(Iterable<AtomicWrite> writes) {
     List<Disk.Record> records = new ArrayList<>();
     List<Optional<Exception>> noRejections = new ArrayList<>();
     for (AtomicWrite write : writes) {
@@ -70,7 +70,7 @@ final class DiskJournal extends AsyncWriteJournal {
   }
 
   @Override
-  public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
+  protected Future<Void> deleteMessagesTo(String persistenceId, long toSequenceNr) {
     return afterDiskLatency(() -> {
       node.disk().deleteThrough(persistenceId, toSequenceNr);
       return null;
@@ -78,7 +78,7 @@ final class DiskJournal extends AsyncWriteJournal {
   }
 
   @Override
-  public Future<Void> doAsyncReplayMessages(
+  protected Future<Void> replayMessages(
       String persistenceId,
       long fromSequenceNr,
       long toSequenceNr,
@@ -108,7 +108,7 @@ final class DiskJournal extends AsyncWriteJournal {
   }
 
   @Override
-  public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
+  protected Future<Long> readHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     return afterDiskLatency(() -> {
       var records = node.disk().records(persistenceId);
       return records.isEmpty() ? 0L : records.get(records.size() - 1).sequenceNr();

@@ -101,7 +101,7 @@ public final class SimulatedSubscriber<T> {
   private static <M> Behavior<M> staysAlive(Behavior<M> behavior) {
     return Behaviors.setup(context -> {
       var child = context.spawn(behavior, "subscriber");
-      return Behaviors.receiveMessage(message -> {
+      return Behaviors.receive((unused, message) -> {
         child.tell(message);
         return Behaviors.same();
       });

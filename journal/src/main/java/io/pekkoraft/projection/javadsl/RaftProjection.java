@@ -1,5 +1,6 @@
 package io.pekkoraft.projection.javadsl;
 
+import io.pekkoraft.internal.core.common.util.SupportedStack;
 import io.pekkoraft.internal.projection.runtime.EntityTypesProvider;
 import io.pekkoraft.internal.projection.runtime.EnvelopeSource;
 import io.pekkoraft.internal.projection.runtime.HandlerProcessing;
@@ -178,6 +179,7 @@ public final class RaftProjection {
       List<String> entityTypes,
       int minSlice,
       int maxSlice) {
+    SupportedStack.requireForProjections();
     return new EntityTypesProvider<>(system, readJournalPluginId, entityTypes, minSlice, maxSlice);
   }
 
@@ -233,6 +235,7 @@ public final class RaftProjection {
 
   private static <O, E> StoreProjection<O, E> create(
       ProjectionId id, SourceProvider<O, E> source, ProcessingStrategy<E> processing) {
+    SupportedStack.requireForProjections();
     return new StoreProjection<>(id, EnvelopeSource.ofJava(source), processing);
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.projection.javadsl;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.core.common.util.SupportedStack;
 import io.pekkoraft.internal.projection.runtime.StoreProjection;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import java.util.Objects;
@@ -79,6 +80,7 @@ public final class ShardedProjection {
       int instances,
       ShardedDaemonProcessSettings settings,
       Factory factory) {
+    SupportedStack.requireForProjections();
     Objects.requireNonNull(name, "name must not be null");
     Objects.requireNonNull(factory, "factory must not be null");
     if (instances < 1 || instances > Slices.COUNT) {

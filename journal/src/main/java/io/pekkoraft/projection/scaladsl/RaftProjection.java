@@ -1,5 +1,6 @@
 package io.pekkoraft.projection.scaladsl;
 
+import io.pekkoraft.internal.core.common.util.SupportedStack;
 import io.pekkoraft.internal.projection.runtime.EntityTypesProvider;
 import io.pekkoraft.internal.projection.runtime.EnvelopeSource;
 import io.pekkoraft.internal.projection.runtime.HandlerProcessing;
@@ -155,6 +156,7 @@ public final class RaftProjection {
       Seq<String> entityTypes,
       int minSlice,
       int maxSlice) {
+    SupportedStack.requireForProjections();
     return new EntityTypesProvider<>(
         system, readJournalPluginId, CollectionConverters.asJava(entityTypes), minSlice, maxSlice);
   }
@@ -210,6 +212,7 @@ public final class RaftProjection {
 
   private static <O, E> StoreProjection<O, E> create(
       ProjectionId id, SourceProvider<O, E> source, ProcessingStrategy<E> processing) {
+    SupportedStack.requireForProjections();
     return new StoreProjection<>(id, EnvelopeSource.ofScala(source), processing);
   }
 }

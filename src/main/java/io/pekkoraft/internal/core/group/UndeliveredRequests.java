@@ -33,7 +33,7 @@ final class UndeliveredRequests {
           .getSystem()
           .eventStream()
           .tell(new EventStream.Subscribe<>(DeadLetter.class, context.getSelf()));
-      return Behaviors.receiveMessage(undelivered -> {
+      return Behaviors.receive((unused, undelivered) -> {
         if (undelivered.message() instanceof Request<?> request) {
           refuse(request);
         } else if (undelivered.message() instanceof ReadBatch batch) {

@@ -39,6 +39,7 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
     // starts. If loading failed, no extension could report the cause.
     SupportedStack.require();
     SupportedStack.requireActorProvider(settings.config());
+    SupportedStack.requireJvmOptions(settings.config());
     // Check here that the configuration still lists the Pekko extensions that this library needs at
     // startup (see LibraryExtensions). If all of them are missing, no extension can run this check.
     LibraryExtensions.require(settings.config());

@@ -2,6 +2,8 @@ package io.pekkoraft.internal.cluster.downing;
 
 import io.pekkoraft.internal.cluster.downing.rules.DowningNode;
 import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.core.common.pekko.PortableActors;
+import io.pekkoraft.internal.core.common.pekko.PortableReceive;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import java.util.function.Supplier;
@@ -37,7 +39,7 @@ public final class DowningActor extends AbstractActorWithTimers {
    *     starting
    */
   public static Props props(Supplier<ClusterMembers> cluster) {
-    return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()))
+    return PortableActors.props(DowningActor.class, () -> new DowningActor(cluster.get()))
         // Set the dispatcher explicitly, because Pekko would otherwise use the default dispatcher,
         // which the application may block.
         .withDispatcher(RaftDispatchers.TIMERS_ID);
@@ -60,7 +62,7 @@ public final class DowningActor extends AbstractActorWithTimers {
 
   @Override
   public Receive createReceive() {
-    return receiveBuilder()
+    return PortableReceive.builder()
         .match(Tick.class, tick -> run(node::tick))
         .match(
             Received.class,

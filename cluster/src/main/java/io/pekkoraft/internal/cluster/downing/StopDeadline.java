@@ -2,6 +2,8 @@ package io.pekkoraft.internal.cluster.downing;
 
 import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
 import io.pekkoraft.internal.core.common.pekko.ExclusiveActors;
+import io.pekkoraft.internal.core.common.pekko.PortableActors;
+import io.pekkoraft.internal.core.common.pekko.PortableReceive;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import java.time.Duration;
@@ -11,7 +13,6 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.jspecify.annotations.NullMarked;
@@ -50,7 +51,7 @@ public final class StopDeadline extends AbstractActor {
 
   /** Passes the path of an actor that misses the deadline to {@code onMissed}. */
   static void watch(ActorSystem system, Duration margin, Consumer<String> onMissed) {
-    var props = Props.create(StopDeadline.class, () -> new StopDeadline(margin, onMissed));
+    var props = PortableActors.props(StopDeadline.class, () -> new StopDeadline(margin, onMissed));
     ((ExtendedActorSystem) system)
         .systemActorOf(props.withDispatcher(RaftDispatchers.TIMERS_ID), "raft-stop-deadline");
   }
@@ -63,7 +64,7 @@ public final class StopDeadline extends AbstractActor {
 
   @Override
   public Receive createReceive() {
-    return receiveBuilder().match(ClusterEvent.MemberDowned.class, this::onDowned).build();
+    return PortableReceive.builder().match(ClusterEvent.MemberDowned.class, this::onDowned).build();
   }
 
   private void onDowned(ClusterEvent.MemberDowned event) {

@@ -18,6 +18,7 @@ import org.apache.pekko.http.javadsl.server.RejectionHandler;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.PartialFunction$;
 
 /**
  * Wraps a route so that each of its exceptions, rejections and request timeouts produces an {@link
@@ -43,10 +44,10 @@ final class ProblemHandler extends AllDirectives {
   }
 
   ExceptionHandler exceptions() {
-    return ExceptionHandler.newBuilder()
-        .matchAny(
-            failure -> extractRequest(request -> complete(problemOf(request, failure).response())))
-        .build();
+    // The methods of the builder take different function types in Pekko 1 and Pekko 2.
+    return ExceptionHandler.of(
+        PartialFunction$.MODULE$.<Throwable, Route>fromFunction(failure ->
+            extractRequest(request -> complete(problemOf(request, failure).response()))));
   }
 
   private static HttpProblem problemOf(HttpRequest request, Throwable failure) {

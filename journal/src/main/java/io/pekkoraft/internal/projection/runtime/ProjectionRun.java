@@ -37,7 +37,6 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.japi.pf.PFBuilder;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.projection.MergeableOffset;
 import org.apache.pekko.projection.OffsetVerification;
@@ -58,6 +57,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.PartialFunction$;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -846,12 +846,11 @@ final class ProjectionRun<O, E> {
     return Flow.<T>create()
         .recoverWithRetries(
             1,
-            new PFBuilder<Throwable, Graph<SourceShape<T>, NotUsed>>()
-                .matchAny(cause -> {
+            PartialFunction$.MODULE$.<Throwable, Graph<SourceShape<T>, NotUsed>>fromFunction(
+                cause -> {
                   runState.fail(ExceptionCauses.unwrapped(cause));
                   return Source.empty();
-                })
-                .build());
+                }));
   }
 
   /**

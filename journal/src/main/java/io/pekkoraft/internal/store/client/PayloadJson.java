@@ -91,10 +91,13 @@ public final class PayloadJson {
 
   /**
    * Returns the size of a payload before compression, in bytes. For a compressed payload, this is
-   * the size that the payload itself declares, which is not verified.
+   * the size that the payload itself declares, which is not verified. For zstd, which {@link
+   * #uncompressed} rejects, it is the compressed size.
    */
   public static int uncompressedSize(byte[] bytes) {
-    if (bytes.length < LZ4_HEADER_BYTES || !JacksonSerializers.isCompressed(bytes)) {
+    if (bytes.length < LZ4_HEADER_BYTES
+        || !JacksonSerializers.isCompressed(bytes)
+        || JacksonSerializers.isZstd(bytes)) {
       return bytes.length;
     }
     var buffer = ByteBuffer.wrap(bytes);
@@ -108,11 +111,13 @@ public final class PayloadJson {
    * returned unchanged.
    *
    * @throws IOException if decompression would produce more than {@code maxBytes} bytes, or if the
-   *     gzip data is malformed
+   *     gzip data is malformed, or if the payload was compressed with zstd
    */
   public static byte[] uncompressed(byte[] bytes, int maxBytes) throws IOException {
     if (!JacksonSerializers.isCompressed(bytes)) {
       return bytes;
+    } else if (JacksonSerializers.isZstd(bytes)) {
+      throw new IOException("A payload that is compressed with zstd is not converted to JSON.");
     } else if (bytes[0] == GZIP_FIRST_BYTE) {
       try (var in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
         var plain = in.readNBytes(maxBytes + 1);

@@ -34,7 +34,9 @@ public final class ActorHost implements ReaderHost {
     this.wallClock = wallClock;
     var actor =
         system.systemActorOf(
-            Behaviors.receiveMessage(ActorHost::run), actorName, RaftDispatchers.PEERS);
+            Behaviors.<Tasks>receive((context, message) -> run(message)),
+            actorName,
+            RaftDispatchers.PEERS);
     this.tasks = new MessageBatcher<>(batch -> actor.tell(new Tasks(batch)));
   }
 

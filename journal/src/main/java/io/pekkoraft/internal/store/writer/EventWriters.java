@@ -92,7 +92,7 @@ public final class EventWriters {
     // on one node, so only a role change of the peer in this map counts as a loss of leadership.
     var leaders = new LinkedHashMap<String, PeerId>();
     Behavior<RoleChanged> listener =
-        Behaviors.receiveMessage(change -> {
+        Behaviors.receive((context, change) -> {
           var number = GroupLayout.numberIn(change.group(), groupPrefix);
           if (number.isPresent() && change.role() == RaftStatus.Role.LEADER) {
             leaders.put(change.group(), change.peer());

@@ -13,7 +13,6 @@ import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.JournalProtocol.WriteMessages;
 import org.apache.pekko.persistence.PersistentRepr;
-import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
 import org.jspecify.annotations.Nullable;
 import scala.PartialFunction;
 import scala.concurrent.Future;
@@ -30,7 +29,16 @@ import scala.util.control.NonFatal;
  * all actors have completed, which cannot be turned off before Pekko 1.2. This class therefore
  * intercepts write requests, and leaves all other requests to Pekko.
  */
-public abstract class DirectJournal extends AsyncWriteJournal {
+public abstract class DirectJournal extends PortableJournal {
+  /**
+   * The message with which an actor in Pekko 2 asks for a replay in batches. The protocol allows a
+   * journal to ignore it, and this class does. Pekko would request each batch as a separate replay,
+   * so the plugin could not notice that events were deleted between two batches, and the actor
+   * would recover a wrong state.
+   */
+  private static final String BATCHING_REQUEST =
+      "org.apache.pekko.persistence.JournalProtocol$ReplayMessagesWithBatching";
+
   /**
    * For each persistent actor with a write request in flight, a future that completes when the
    * actor's latest request has been answered. The reply to the actor's next request waits for that
@@ -68,7 +76,7 @@ public abstract class DirectJournal extends AsyncWriteJournal {
   }
 
   @Override
-  public final Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(
+  protected final Future<Iterable<Optional<Exception>>> writeMessages(
       Iterable<AtomicWrite> writes) {
     throw new IllegalStateException("A write has bypassed aroundReceive.");
   }
@@ -84,7 +92,7 @@ public abstract class DirectJournal extends AsyncWriteJournal {
           .ifPresentOrElse(
               failure -> request.persistentActor().tell(failure, self()),
               () -> super.aroundReceive(receive, message));
-    } else {
+    } else if (!message.getClass().getName().equals(BATCHING_REQUEST)) {
       super.aroundReceive(receive, message);
     }
   }

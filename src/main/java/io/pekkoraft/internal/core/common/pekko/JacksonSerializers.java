@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.common.pekko;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.Serialization$;
@@ -14,6 +15,8 @@ import org.apache.pekko.serialization.jackson.JacksonSerializer;
  * of compressed data, and the context that they need for actor references.
  */
 public final class JacksonSerializers {
+  private static final int ZSTD_MAGIC = 0x28b52ffd;
+
   private JacksonSerializers() {}
 
   /**
@@ -28,10 +31,15 @@ public final class JacksonSerializers {
 
   /**
    * Returns true if the bytes start with the header of one of the compression formats of Pekko's
-   * Jackson serializers, gzip or LZ4.
+   * Jackson serializers, gzip, LZ4 or zstd.
    */
   public static boolean isCompressed(byte[] bytes) {
-    return JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes);
+    return JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes) || isZstd(bytes);
+  }
+
+  /** Returns true if the bytes start with the header of zstd, which only Pekko 2 can write. */
+  public static boolean isZstd(byte[] bytes) {
+    return bytes.length >= Integer.BYTES && ByteBuffer.wrap(bytes).getInt() == ZSTD_MAGIC;
   }
 
   /** An operation that reads or writes a value with a Jackson object mapper. */

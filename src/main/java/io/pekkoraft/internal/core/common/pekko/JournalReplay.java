@@ -68,7 +68,7 @@ public final class JournalReplay extends AbstractActorWithTimers {
   }
 
   public static Props props(Range range, Listener listener) {
-    return Props.create(JournalReplay.class, () -> new JournalReplay(range, listener));
+    return PortableActors.props(JournalReplay.class, () -> new JournalReplay(range, listener));
   }
 
   @Override
@@ -91,7 +91,7 @@ public final class JournalReplay extends AbstractActorWithTimers {
   }
 
   private Receive receive(Consumer<PersistentRepr> onEvent, Runnable onEnd) {
-    return receiveBuilder()
+    return PortableReceive.builder()
         .match(
             JournalProtocol.ReplayedMessage.class,
             replayed -> failOnException(() -> onEvent.accept(replayed.persistent())))

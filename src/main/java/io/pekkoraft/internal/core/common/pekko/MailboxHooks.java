@@ -56,7 +56,7 @@ public final class MailboxHooks implements Extension {
               + " of Pekko Raft, so "
               + harm
               + ". Keep the library's entries in pekko.actor.deployment, and use a version of Pekko"
-              + " from 1.0.3 to 1.7.");
+              + " that docs/reference/dependencies.md lists.");
     }
   }
 

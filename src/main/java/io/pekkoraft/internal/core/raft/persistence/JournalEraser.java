@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
+import io.pekkoraft.internal.core.common.pekko.PortableActors;
+import io.pekkoraft.internal.core.common.pekko.PortableReceive;
 import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -25,7 +27,7 @@ public record JournalEraser(PeerPersistence persistence) {
    *     journal was deleted
    */
   public Props props(Consumer<Optional<Throwable>> onDone) {
-    return Props.create(PersistentEraser.class, () -> new PersistentEraser(onDone));
+    return PortableActors.props(PersistentEraser.class, () -> new PersistentEraser(onDone));
   }
 
   /**
@@ -64,14 +66,14 @@ public record JournalEraser(PeerPersistence persistence) {
 
     @Override
     public Receive createReceiveRecover() {
-      return receiveBuilder()
+      return PortableReceive.builder()
           .match(RecoveryCompleted.class, completed -> deleteMessages(lastSequenceNr()))
           .build();
     }
 
     @Override
     public Receive createReceive() {
-      return receiveBuilder()
+      return PortableReceive.builder()
           .match(DeleteMessagesSuccess.class, deleted -> finish(Optional.empty()))
           .match(DeleteMessagesFailure.class, failed -> finish(Optional.of(failed.cause())))
           .build();

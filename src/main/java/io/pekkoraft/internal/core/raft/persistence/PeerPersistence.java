@@ -4,6 +4,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.pekko.JournalReplay;
+import io.pekkoraft.internal.core.common.pekko.PortableActors;
+import io.pekkoraft.internal.core.common.pekko.PortableReceive;
 import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
@@ -15,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -164,7 +165,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   public Factory factory(LongSupplier journalLoss, NodeUpgrade upgrade, Guard guard) {
     return (peer, replyTo, dispatcher) -> {
       var props =
-          Props.create(
+          PortableActors.props(
                   PersistentPersistence.class,
                   () -> new PersistentPersistence(replyTo, journalLoss, upgrade, guard))
               .withDispatcher(dispatcher);
@@ -224,7 +225,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
 
     @Override
     public Receive createReceiveRecover() {
-      return receiveBuilder().match(RecoveryCompleted.class, completed -> recover()).build();
+      return PortableReceive.builder()
+          .match(RecoveryCompleted.class, completed -> recover())
+          .build();
     }
 
     private void recover() {
@@ -283,7 +286,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
 
     @Override
     public Receive createReceive() {
-      return receiveBuilder()
+      return PortableReceive.builder()
           .match(Write.class, this::writeWhenMarked)
           .match(Status.Failure.class, failure -> fail(failure.cause()))
           .match(Marked.class, marked -> onWrite(marked.write()))
@@ -333,7 +336,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
       }
       var events = withCompleteness(write.events());
       unconfirmedEvents = events.size();
-      persistAll(
+      PortableActors.persistAll(
+          this,
           events,
           // Pekko calls this handler once for each event, after all events have been written.
           event -> {

@@ -91,12 +91,12 @@ final class EmbeddedJournal extends DirectJournal {
   }
 
   @Override
-  public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
+  protected Future<Void> deleteMessagesTo(String persistenceId, long toSequenceNr) {
     return extension.use(wal -> wal.deleteThrough(persistenceId, toSequenceNr));
   }
 
   @Override
-  public Future<Void> doAsyncReplayMessages(
+  protected Future<Void> replayMessages(
       String persistenceId,
       long fromSequenceNr,
       long toSequenceNr,
@@ -112,7 +112,7 @@ final class EmbeddedJournal extends DirectJournal {
   }
 
   @Override
-  public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
+  protected Future<Long> readHighestSequenceNr(String persistenceId, long fromSequenceNr) {
     // Check for lost writes here, because every recovery makes this call, even a recovery that
     // replays no events.
     return extension.use(wal -> {

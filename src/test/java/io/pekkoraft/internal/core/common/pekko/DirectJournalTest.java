@@ -10,19 +10,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.NonPersistentRepr;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentEnvelope;
 import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.RecoveryCompleted;
 import org.apache.pekko.persistence.journal.WriteEventAdapter;
 import org.apache.pekko.testkit.CallingThreadDispatcher;
 import org.junit.jupiter.api.AutoClose;
@@ -57,6 +61,7 @@ class DirectJournalTest {
   static final class ScriptedJournal extends DirectJournal {
     static volatile ScriptedJournal instance;
     final CompletableFuture<Void> remoteReply = new CompletableFuture<>();
+    final List<String> replays = new CopyOnWriteArrayList<>();
 
     ScriptedJournal() {
       instance = this;
@@ -91,19 +96,20 @@ class DirectJournalTest {
     }
 
     @Override
-    public Future<Void> doAsyncDeleteMessagesTo(String id, long to) {
+    protected Future<Void> deleteMessagesTo(String id, long to) {
       throw ERROR;
     }
 
     @Override
-    public Future<Void> doAsyncReplayMessages(
+    protected Future<Void> replayMessages(
         String id, long from, long to, long max, Consumer<PersistentRepr> replay) {
-      throw ERROR;
+      replays.add(from + " to " + to);
+      return Future.successful(null);
     }
 
     @Override
-    public Future<Long> doAsyncReadHighestSequenceNr(String id, long from) {
-      throw ERROR;
+    protected Future<Long> readHighestSequenceNr(String id, long from) {
+      return Future.successful(2500L);
     }
   }
 
@@ -214,6 +220,41 @@ class DirectJournalTest {
             new JournalProtocol.WriteMessageSuccess(event("wait"), INSTANCE),
             SUCCESSFUL,
             DEFERRED);
+  }
+
+  @Test
+  @DisplayName("a long recovery is one replay, so that the plugin can notice a deletion during it")
+  void singleReplay() {
+    var recovered = KIT.<Long>createTestProbe();
+    class Recovering extends AbstractPersistentActor {
+      @Override
+      public String persistenceId() {
+        return "id";
+      }
+
+      @Override
+      public String journalPluginId() {
+        return "direct";
+      }
+
+      @Override
+      public Receive createReceiveRecover() {
+        return PortableReceive.builder()
+            .match(RecoveryCompleted.class, completed -> recovered.ref().tell(lastSequenceNr()))
+            .build();
+      }
+
+      @Override
+      public Receive createReceive() {
+        return emptyBehavior();
+      }
+    }
+
+    ((ExtendedActorSystem) KIT.system().classicSystem())
+        .systemActorOf(PortableActors.props(Recovering.class, Recovering::new), "recovering");
+
+    recovered.expectMessage(2500L);
+    assertThat(ScriptedJournal.instance.replays).containsExactly("1 to 2500");
   }
 
   @Test

@@ -1,12 +1,13 @@
 package io.pekkoraft.internal.cluster.placement.cluster;
 
 import io.pekkoraft.internal.core.common.pekko.GossipTrigger;
+import io.pekkoraft.internal.core.common.pekko.PortableActors;
+import io.pekkoraft.internal.core.common.pekko.PortableReceive;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
@@ -48,7 +49,8 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
               + " seconds longer. Set pekko.cluster.gossip-interval = 200ms.");
       return;
     }
-    var props = Props.create(GossipAccelerator.class, () -> new GossipAccelerator(trigger.get()));
+    var props =
+        PortableActors.props(GossipAccelerator.class, () -> new GossipAccelerator(trigger.get()));
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(props.withDispatcher(RaftDispatchers.TIMERS_ID), "raft-gossip-accelerator");
   }
@@ -61,9 +63,9 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
 
   @Override
   public Receive createReceive() {
-    return receiveBuilder()
+    return PortableReceive.builder()
         .match(Tick.class, tick -> onTick())
-        .matchAny(event -> onClusterEvent())
+        .match(Object.class, event -> onClusterEvent())
         .build();
   }
 

@@ -65,8 +65,8 @@ public final class LocalReplicas {
   private static Behavior<Stop> host(Behavior<Void> peer, CompletableFuture<Done> stopped) {
     return Behaviors.setup(context -> {
       context.spawn(peer, "peer", RaftDispatchers.PEERS);
-      return Behaviors.receiveMessage(
-          stop -> Behaviors.stopped(() -> stopped.complete(Done.done())));
+      return Behaviors.receive(
+          (unused, stop) -> Behaviors.stopped(() -> stopped.complete(Done.done())));
     });
   }
 

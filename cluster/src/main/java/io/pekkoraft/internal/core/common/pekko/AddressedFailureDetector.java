@@ -55,7 +55,7 @@ public abstract class AddressedFailureDetector extends PhiAccrualFailureDetector
       throw new IllegalStateException(
           "This version of Pekko does not pass the monitored member's address to a failure"
               + " detector. Downing by a Raft quorum needs that address. Use a version of Pekko"
-              + " from 1.0.3 to 1.7.");
+              + " that docs/reference/dependencies.md lists.");
     }
   }
 }

@@ -88,7 +88,7 @@ final class ReplicatedJournal extends DirectJournal {
    * later.
    */
   @Override
-  public Future<Void> doAsyncDeleteMessagesTo(String localId, long toSequenceNr) {
+  protected Future<Void> deleteMessagesTo(String localId, long toSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
     var repairedAt = store.repairs().of(sender(), persistenceId);
     return PluginStore.toScala(
@@ -131,7 +131,7 @@ final class ReplicatedJournal extends DirectJournal {
    * the stored events, the gap is recorded in {@link SequenceGaps}.
    */
   @Override
-  public Future<Long> doAsyncReadHighestSequenceNr(String localId, long fromSequenceNr) {
+  protected Future<Long> readHighestSequenceNr(String localId, long fromSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
     // Read the sender now, because the call may run later, while the journal is handling another
     // actor's message.
@@ -164,7 +164,7 @@ final class ReplicatedJournal extends DirectJournal {
   }
 
   @Override
-  public Future<Void> doAsyncReplayMessages(
+  protected Future<Void> replayMessages(
       String persistenceId,
       long fromSequenceNr,
       long toSequenceNr,

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.store.plugin.query;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.pekko.PortableSources;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -183,7 +184,7 @@ record FeedEntries(
     Supplier<CompletionStage<?>> onGap = () -> observer.reachesGap(start);
     return Source.completionStage(observer.removedTo(query.feeds()))
         .flatMapConcat(removedTo ->
-            Source.fromMaterializer((materializer, attributes) -> {
+            PortableSources.fromAttributes(attributes -> {
               var reader = readers.openForProjection(followed, isListed, removedTo, onGap);
               if (followed.isLive()) {
                 attributes.getAttribute(ReadPacing.class).ifPresent(reader::paceBy);
@@ -199,10 +200,7 @@ record FeedEntries(
    */
   private static Source<Entry, NotUsed> opening(
       Function<Attributes, Source<List<Entry>, NotUsed>> open) {
-    return Source.<List<Entry>, NotUsed>fromMaterializer(
-            (materializer, attributes) -> open.apply(attributes))
-        .mapMaterializedValue(unused -> NotUsed.getInstance())
-        .mapConcat(chunk -> chunk);
+    return PortableSources.fromAttributes(open).mapConcat(chunk -> chunk);
   }
 
   private static Source<List<Entry>, NotUsed> chunks(

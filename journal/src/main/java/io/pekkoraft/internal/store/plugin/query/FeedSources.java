@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.plugin.query;
 
+import io.pekkoraft.internal.core.common.pekko.PortableSources;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Namespace;
@@ -102,13 +103,12 @@ public record FeedSources(PluginStore store) {
     if (!query.firstFeed().isBySlices()) {
       return all.via(new QueryObserver.Notifier<>(query));
     }
-    return Source.<Element<T>, NotUsed>fromMaterializer((materializer, attributes) ->
+    return PortableSources.<Element<T>>fromAttributes(attributes ->
             attributes
                 .getAttribute(QueryObserver.class)
                 .map(it -> Source.completionStage(it.sharesOf(feeds)))
                 .map(own -> own.flatMapConcat(it -> ofShares(it, entries, after, mode, decode)))
                 .orElse(all))
-        .mapMaterializedValue(unused -> NotUsed.getInstance())
         .via(new QueryObserver.Notifier<>(query));
   }
 

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.store.plugin.snapshot;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.pekko.PortableReceive;
+import io.pekkoraft.internal.core.common.pekko.PortableSnapshotStore;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.CallOrder;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
@@ -16,13 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
-import org.apache.pekko.japi.pf.ReceiveBuilder;
 import org.apache.pekko.persistence.SaveSnapshotFailure;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotProtocol;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
-import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
 import org.jspecify.annotations.Nullable;
 import scala.PartialFunction;
 import scala.concurrent.Future;
@@ -35,7 +35,7 @@ import scala.runtime.BoxedUnit;
  * reads the first page of the following events and hands that page to the journal through {@code
  * RecoveryPrefetch}.
  */
-class ReplicatedSnapshotStore extends SnapshotStore {
+class ReplicatedSnapshotStore extends PortableSnapshotStore {
   private final PluginStore store;
 
   /**
@@ -77,9 +77,9 @@ class ReplicatedSnapshotStore extends SnapshotStore {
 
   /**
    * Discards the events that were prefetched for the persistent actor that sent the message,
-   * because the message may start a new recovery. Doing this in {@code doLoadAsync} would not be
-   * enough, because Pekko does not call that method for a recovery that does not ask for a
-   * snapshot. For the same reason, the namespace of a recovery is recorded here.
+   * because the message may start a new recovery. Doing this in {@code load} would not be enough,
+   * because Pekko does not call that method for a recovery that does not ask for a snapshot. For
+   * the same reason, the namespace of a recovery is recorded here.
    */
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
@@ -94,14 +94,14 @@ class ReplicatedSnapshotStore extends SnapshotStore {
 
   @Override
   public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
-    return ReceiveBuilder.create()
+    return PortableReceive.builder()
         .match(SaveSnapshotFailure.class, failure -> failedSave = failure.metadata())
         .build()
         .onMessage();
   }
 
   @Override
-  public Future<Optional<SelectedSnapshot>> doLoadAsync(
+  protected Future<Optional<SelectedSnapshot>> load(
       String localId, SnapshotSelectionCriteria criteria) {
     if (hasNoStore) {
       return Future.successful(Optional.empty());
@@ -127,7 +127,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   @Override
-  public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
+  protected Future<Void> save(SnapshotMetadata metadata, Object state) {
     var id = store.namespace().qualify(metadata.persistenceId());
     // A snapshot must not be ahead of events that the store has lost, because it would hide the
     // loss (see SequenceGaps).
@@ -163,7 +163,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
    * complete. The entity may need it in order to recover, if its earlier events have been deleted.
    */
   @Override
-  public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
+  protected Future<Void> delete(SnapshotMetadata metadata) {
     if (metadata == failedSave) {
       failedSave = null;
       return Future.successful(null);
@@ -176,7 +176,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   @Override
-  public Future<Void> doDeleteAsync(String localId, SnapshotSelectionCriteria criteria) {
+  protected Future<Void> delete(String localId, SnapshotSelectionCriteria criteria) {
     var persistenceId = store.namespace().qualify(localId);
     var repairedAt = store.repairs().of(sender(), persistenceId);
     return write(

@@ -17,9 +17,9 @@ final class VirtualTimeSnapshotStore extends ReplicatedSnapshotStore {
   }
 
   @Override
-  public Future<Void> doSaveAsync(SnapshotMetadata of, Object state) {
+  protected Future<Void> save(SnapshotMetadata of, Object state) {
     var millis = SystemClock.of(Adapter.toTyped(context().system())).wallMicros() / 1000;
-    return super.doSaveAsync(
+    return super.save(
         new SnapshotMetadata(of.persistenceId(), of.sequenceNr(), millis, of.metadata()), state);
   }
 }
