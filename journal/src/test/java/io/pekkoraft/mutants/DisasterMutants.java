@@ -55,10 +55,7 @@ final class DisasterMutants {
             "a planned promotion ignores the erasures of the former cluster",
             ERASURE,
             JournalScenario.FAILOVER_AFTER_ERASURE,
-            edit(
-                "Promotion",
-                "losses.isEmpty() ? lastErasure(isComplete)",
-                "false ? lastErasure(isComplete)")),
+            edit("Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
         mutant(
             "a restored machine group continues at the index of its snapshot",
             RISING,
