@@ -59,6 +59,7 @@
     <netty.version>4.1.142.Final</netty.version>
     <micrometer.version>1.18.1</micrometer.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
+    <postgresql.version>42.7.15</postgresql.version>
 
     <maven.test.skip>false</maven.test.skip>
     <tests.compile-only>false</tests.compile-only> <!-- Unlike -DskipTests, this still compiles the tests. -->

@@ -107,7 +107,7 @@
       <!-- For the command `migrate`. -->
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
-      <version>42.7.15</version>
+      <version>${postgresql.version}</version>
     </dependency>
     <dependency>
       <!-- For `migrate from-cassandra`. -->

@@ -88,6 +88,12 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.postgresql</groupId>
+          <artifactId>postgresql</artifactId>
+          <version>${postgresql.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>org.apache.pekko</groupId>
           <artifactId>pekko-projection-testkit_2.13</artifactId>
           <version>${pekko-projection.version}</version>
