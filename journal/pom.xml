@@ -77,6 +77,13 @@
           <groupId>io.pekkoraft</groupId>
           <artifactId>pekko-raft-core_2.13</artifactId>
           <version>${project.version}</version>
+          <classifier>testkit</classifier>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-core_2.13</artifactId>
+          <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
