@@ -338,7 +338,7 @@ public record Problem(
 
     /**
      * A projection has missed events, for example because they were deleted and physically removed
-     * before it had processed them, and nobody has accepted the loss. See {@link
+     * before it had processed them, and nobody has accepted the loss. See {@code
      * ProjectionStatus.Gap}.
      */
     PROJECTION_INCOMPLETE(Severity.WARNING),
@@ -346,7 +346,7 @@ public record Problem(
     /**
      * The event store keeps deleted events on its disks, because a projection with a stopped or
      * paused instance has not processed them yet. This delays the erasure of the events from the
-     * disks. The events are kept only for a limited time (see {@link ProjectionStatus.HeldBack}),
+     * disks. The events are kept only for a limited time (see {@code ProjectionStatus.HeldBack}),
      * after which the projection misses them.
      */
     PROJECTION_HOLDS_DELETIONS(Severity.WARNING),

@@ -103,7 +103,6 @@ enum Scenario implements SeededScenario {
   CRASHED_FOLLOWER(10, SnapshotScenarios::crashedFollower),
   SLOW_DISKS(10, SnapshotScenarios::slowDisks),
   RESTARTED_FROM_SNAPSHOTS(10, SnapshotScenarios::restartedFromSnapshots),
-  CLOCK(1, new UnitTests("core.common.clock.ClusterClockTest")),
   UNUSED_SESSION(
       1,
       new UnitTests(

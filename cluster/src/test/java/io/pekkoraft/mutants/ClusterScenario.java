@@ -6,6 +6,7 @@ import java.util.function.LongConsumer;
 /** The scenarios that catch the mutants of the cluster module. */
 @SuppressWarnings("ImmutableEnumChecker") // The scenarios have no state.
 enum ClusterScenario implements SeededScenario {
+  CLOCK(1, new UnitTests("core.common.clock.ClusterClockTest")),
   JOURNAL_OF_MOVE_TARGET(1, new UnitTests("cluster.placement.node.RecoveredGroupCheckTest")),
   OUTDATED_REPLICAS(1, new UnitTests("cluster.placement.OutdatedReplicasTest")),
   MOVE_STEPS(1, new UnitTests("cluster.placement.driver.ReplicaMoveTest")),

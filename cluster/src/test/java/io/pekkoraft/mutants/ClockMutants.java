@@ -21,32 +21,32 @@ final class ClockMutants {
         mutant(
             "one clock is a majority",
             TRUSTED,
-            Scenario.CLOCK,
+            ClusterScenario.CLOCK,
             edit(CLOCK, "2 * votes >", "9 * votes >")),
         mutant(
             "samples outlast a suspension",
             TRUSTED,
-            Scenario.CLOCK,
+            ClusterScenario.CLOCK,
             edit(CLOCK, "samples.clear();", "")),
         mutant(
             "a jump needs no settling time",
             TRUSTED,
-            Scenario.CLOCK,
+            ClusterScenario.CLOCK,
             edit(BASELINE, "time >= it.trustedSince()", "true")),
         mutant(
             "a restarted node adopts the cluster time instead of the others' baseline",
             TRUSTED,
-            Scenario.CLOCK,
+            ClusterScenario.CLOCK,
             edit(BASELINE, "current = oldestFirst.stream().findFirst();", "")),
         mutant(
             "a young baseline convinces a node that has watched longer",
             TRUSTED,
-            Scenario.CLOCK,
+            ClusterScenario.CLOCK,
             edit(BASELINE, "Math.min(own.age(now), SETTLING_MICROS)", "0")),
         mutant(
             "a return to the previous baseline revokes nothing",
             TRUSTED,
-            Scenario.CLOCK,
+            ClusterScenario.CLOCK,
             edit(BASELINE, "revoke(old);", "")));
   }
 }
