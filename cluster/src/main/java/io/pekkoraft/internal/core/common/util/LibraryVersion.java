@@ -11,7 +11,7 @@ public final class LibraryVersion {
    * file, because the manifest of a fat jar describes the application instead.
    */
   public static final Optional<String> VERSION =
-      read("/META-INF/maven/io.pekkoraft/pekko-raft_2.13/pom.properties");
+      read("/META-INF/maven/io.pekkoraft/pekko-raft-cluster_2.13/pom.properties");
 
   private LibraryVersion() {}
 
