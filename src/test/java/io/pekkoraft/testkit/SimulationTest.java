@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 @Tag("simulated")
 @FullTier
 class SimulationTest {
-  private static Simulation.Run scenario(long seed) {
+  static Simulation.Run scenario(long seed) {
     return Simulation.of(CountingStateMachine::new)
         .peers(5)
         .seed(seed)
@@ -43,19 +43,20 @@ class SimulationTest {
   }
 
   @Test
-  @DisplayName("one seed gives the same run in another process, which uses the replicated journal")
+  @DisplayName("one seed gives the same run in another process")
   void deterministicOverProcesses() throws Exception {
-    assertThat(outputOf(SimulationTest.class, 1)).contains("hash " + scenario(7).hash());
+    assertThat(outputOfProcess("in-memory.conf")).contains("hash " + scenario(7).hash());
   }
 
-  private static String outputOf(Class<?> program, int compilerLevel) throws Exception {
+  /** Runs {@link #main} in a process whose application has the given configuration. */
+  static String outputOfProcess(String resource) throws Exception {
     var process =
         ChildJvm.process(
-                "-XX:TieredStopAtLevel=" + compilerLevel,
-                "-Dconfig.resource=pekko-raft-persistence.conf",
+                "-XX:TieredStopAtLevel=1",
+                "-Dconfig.resource=" + resource,
                 "-cp",
                 System.getProperty("java.class.path"),
-                program.getName())
+                SimulationTest.class.getName())
             .redirectErrorStream(true)
             .start();
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -12,6 +12,8 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.IsolatedClassPath;
+import io.pekkoraft.LocalCluster;
+import io.pekkoraft.ModuleClassPath;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
@@ -393,6 +395,35 @@ class ClusterWithoutJournalTest {
     startAlone("n1");
     await(nodes.init("n1"));
     assertThat(nodes.deposit("n1", "a").amount()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("a node without the journal module rejects the journal's data, and changes no file")
+  void withoutJournalModule() throws Exception {
+    nodes.include(WITH_JOURNAL);
+    startAlone("n1");
+    await(nodes.init("n1"));
+    nodes.deposit("n1", "a");
+    nodes.stop("n1");
+    var before = contentOf("n1");
+
+    assertThat(ModuleClassPath.CLUSTER.run(Restart.class, directory))
+        .contains("bootstrapped with the journal");
+
+    assertThat(contentOf("n1")).isEqualTo(before);
+  }
+
+  /** Starts n1 on its data directory, and returns the reason why that failed. */
+  public record Restart(Path directory) implements Callable<String> {
+    @Override
+    public String call() throws Exception {
+      try (var cluster = new LocalCluster(directory, "pekko-raft.placement.replicas = 1")) {
+        cluster.start("n1");
+        return "started";
+      } catch (RuntimeException e) {
+        return e.toString();
+      }
+    }
   }
 
   @ParameterizedTest
