@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.admin.backup.BackupInfo;
+import java.util.List;
 
 /**
  * The data for a full backup of the cluster, which the archive (the continuous backup) uploads as a
@@ -14,6 +15,11 @@ public interface BackupContent extends BackupFiles, AutoCloseable {
    * the last backup.
    */
   void stored(BackupInfo backup);
+
+  /** Returns the nodes that did not answer, so that the backup may lack their plain groups. */
+  default List<String> silentNodes() {
+    return List.of();
+  }
 
   @Override
   void close();

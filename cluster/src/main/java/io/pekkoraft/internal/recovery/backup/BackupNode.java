@@ -55,7 +55,7 @@ public final class BackupNode implements Extension {
 
   private final AtomicLong nextExchangeNanos;
   private final AtomicLong nextSurveyNanos;
-  private volatile boolean othersHavePlainGroups;
+  private volatile Optional<RemotePlainGroups.Survey> lastSurvey = Optional.empty();
   private Optional<TypedService<Known, Known>> service = Optional.empty();
   private volatile Optional<RemotePlainGroups> remoteGroups = Optional.empty();
   private volatile Optional<BackupScope> scope = Optional.empty();
@@ -135,7 +135,11 @@ public final class BackupNode implements Extension {
     RaftNode.find(system).ifPresent(own -> others.remove(own.address()));
     return remoteGroups()
         .map(it -> it.survey(others, answers))
-        .orElse(CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE));
+        .orElse(CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE))
+        .thenApply(survey -> {
+          lastSurvey = Optional.of(survey);
+          return survey;
+        });
   }
 
   /** Returns the plain groups of the last backup that this node knows of. */
@@ -148,11 +152,23 @@ public final class BackupNode implements Extension {
    * not block. It asks the other nodes in the background, for the benefit of later calls.
    */
   public boolean hasPlainGroups() {
+    return recentSurvey().filter(it -> !it.hosts().isEmpty()).isPresent()
+        || !BackupSource.plainGroups(system).isEmpty();
+  }
+
+  /**
+   * Returns true unless each of the named nodes is known to answer or to have left the cluster. It
+   * asks in the background, like {@link #hasPlainGroups}.
+   */
+  public boolean mayBeSilent(List<String> nodes) {
+    return recentSurvey().map(it -> it.silent().stream().anyMatch(nodes::contains)).orElse(true);
+  }
+
+  private Optional<RemotePlainGroups.Survey> recentSurvey() {
     if (isDue(nextSurveyNanos)) {
-      surveyPlainGroups(new ConcurrentHashMap<>())
-          .thenAccept(it -> othersHavePlainGroups = !it.hosts().isEmpty());
+      surveyPlainGroups(new ConcurrentHashMap<>());
     }
-    return othersHavePlainGroups || !BackupSource.plainGroups(system).isEmpty();
+    return lastSurvey;
   }
 
   private boolean isDue(AtomicLong nextNanos) {

@@ -77,6 +77,7 @@ public final class BackupSource implements BackupContent {
   private int plainFormat = FormatVersions.SUPPORTED.oldest();
 
   private MachineCopies machines = MachineCopies.NONE;
+  private List<String> silentNodes = List.of();
 
   /**
    * The files of the {@link BackupContributor}; empty until they have been captured, and if there
@@ -133,6 +134,7 @@ public final class BackupSource implements BackupContent {
         .thenCompose(done -> source.awaitPlacement(scope))
         .thenCompose(done -> isForArchive ? search.findForArchive() : search.find(isCancelled))
         .thenCompose(source::fetchPlainGroups)
+        .thenRun(() -> source.silentNodes = search.silentNodes())
         .thenCompose(done ->
             scope
                 .map(placed -> source.takePlacedGroups(placed, isForArchive))
@@ -349,6 +351,11 @@ public final class BackupSource implements BackupContent {
   @Override
   public CompletableFuture<Bytes> next(String file) {
     return files.next(file);
+  }
+
+  @Override
+  public List<String> silentNodes() {
+    return silentNodes;
   }
 
   @Override

@@ -35,6 +35,8 @@ final class PlainGroupSearch {
   /** Kept for a restart of the backup, which is typically caused by the failure of a node. */
   private final Map<Address, List<RemotePlainGroups.Running>> answers = new ConcurrentHashMap<>();
 
+  private volatile List<String> tolerated = List.of();
+
   PlainGroupSearch(ActorSystem<?> system, BackupNode node, BackupExclusions exclusions) {
     this.system = system;
     this.node = node;
@@ -61,12 +63,13 @@ final class PlainGroupSearch {
 
   /**
    * Works like {@link #find}, but tolerates silent nodes, because the journal's archive may need a
-   * base backup before they return. Their groups make the next base backup due within a day.
+   * base backup before they return. The archive records these {@link #silentNodes}.
    */
   CompletableFuture<SortedMap<String, List<Address>>> findForArchive() {
     return node.surveyPlainGroups(answers)
         .thenApply(survey -> {
-          if (!survey.silent().isEmpty()) {
+          tolerated = survey.silent();
+          if (!tolerated.isEmpty()) {
             LOG.warn(
                 "The nodes {} do not report their plain groups, so this base backup lacks any plain"
                     + " group that runs only there.",
@@ -74,6 +77,10 @@ final class PlainGroupSearch {
           }
           return hostsOf(survey);
         });
+  }
+
+  List<String> silentNodes() {
+    return tolerated;
   }
 
   private Survey requireAnswers(Survey survey) {

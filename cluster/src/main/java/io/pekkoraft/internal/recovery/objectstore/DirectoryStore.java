@@ -138,7 +138,11 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public boolean cachesAbsentNames() {
-    return !LOCAL_TYPES.matcher(call("", () -> Files.getFileStore(root).type())).matches();
+    return !isLocal(call("", () -> Files.getFileStore(root).type()));
+  }
+
+  static boolean isLocal(String fileSystemType) {
+    return LOCAL_TYPES.matcher(fileSystemType).matches();
   }
 
   @Override

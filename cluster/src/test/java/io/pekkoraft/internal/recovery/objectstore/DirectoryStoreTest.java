@@ -8,9 +8,12 @@ import io.pekkoraft.admin.backup.BackupException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -26,6 +29,21 @@ class DirectoryStoreTest {
 
     assertThat(store.honorsConditionalWrites("standby/")).isTrue();
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  @DisplayName("only the known local file systems are trusted to show another machine's objects")
+  void sharedFileSystems() throws IOException {
+    assertThat(List.of("ext4", "xfs", "apfs", "NTFS")).allMatch(DirectoryStore::isLocal);
+    assertThat(List.of("nfs", "nfs4", "cifs", "ceph", "fuse.zfs", "cxfs", "9p", ""))
+        .noneMatch(DirectoryStore::isLocal);
+
+    try (var unknown =
+        FileSystems.newFileSystem(directory.resolve("a.zip"), Map.of("create", "true"))) {
+      assertThat(new DirectoryStore(unknown.getPath("/")).cachesAbsentNames()).isTrue();
+    }
+    assertThatThrownBy(new DirectoryStore(directory.resolve("unmounted"))::cachesAbsentNames)
+        .isInstanceOf(BackupException.class);
   }
 
   @Test

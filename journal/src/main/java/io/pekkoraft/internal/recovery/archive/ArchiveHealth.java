@@ -38,6 +38,7 @@ final class ArchiveHealth {
   static ArchiveStatus of(
       String location,
       Archiver archiver,
+      ArchivedCluster cluster,
       Optional<String> problem,
       ArchiveSettings settings,
       Times times) {
@@ -60,11 +61,17 @@ final class ArchiveHealth {
         problem.or(() -> status.refusal().map(Throwable::getMessage)),
         status.refusal().isPresent(),
         status.lastDrill(),
-        catalog.map(it -> warnings(it, archiver, settings, times.now())).orElse(List.of()));
+        catalog
+            .map(it -> warnings(it, archiver, cluster, settings, times.now()))
+            .orElse(List.of()));
   }
 
   private static List<String> warnings(
-      ArchiveCatalog catalog, Archiver archiver, ArchiveSettings settings, Instant now) {
+      ArchiveCatalog catalog,
+      Archiver archiver,
+      ArchivedCluster cluster,
+      ArchiveSettings settings,
+      Instant now) {
     var warnings = new ArrayList<String>();
     archiver.reportedDamage().map(ArchiveDamage::reason).ifPresent(warnings::add);
     catalog
@@ -73,6 +80,19 @@ final class ArchiveHealth {
         .filter(it ->
             catalog.elapsedMillis() - it.elapsedMillis() < settings.minBaseInterval().toMillis())
         .ifPresent(loss -> warnings.add(loss.reason()));
+    catalog.inventory().bases().stream()
+        .filter(base -> !base.isMissing())
+        .reduce((_, newer) -> newer)
+        .map(BaseBackup::silentNodes)
+        .filter(nodes -> !nodes.isEmpty())
+        .filter(nodes -> cluster.mayBeSilent(nodes) || cluster.hasPlainGroups())
+        .ifPresent(nodes ->
+            warnings.add(
+                "The newest base backup lacks any plain group that runs only on the nodes "
+                    + nodes
+                    + ", because they did not answer. The archive adds such groups once these"
+                    + " nodes are reachable, run release 0.5.0 or later, and have the cluster"
+                    + " module."));
     if (catalog.currentChain().isPresent() && !catalog.times().isNewestTrusted()) {
       warnings.add(
           "The archive's newest times are uncertain, because a clock has jumped or the nodes'"

@@ -416,10 +416,11 @@ public final class ArchiveNode {
                   + " location. Correct the problem that `pekko-raft ctl status` shows, and then"
                   + " repeat the erasure."));
     }
-    return CompletableFuture.runAsync(
-        () -> {
-          var confirmed = archiver.status().confirmed().map(it -> it.end().segment());
-          OperatorNotes.addErasure(archive, confirmed.orElse(0L));
+    var reports = cluster.reports(/* isUrgent= */ false);
+    return reports.thenAcceptAsync(
+        others -> {
+          var all = Stream.concat(others.stream(), archiver.report().stream()).toList();
+          OperatorNotes.addErasure(archive, OperatorNotes.newestConfirmed(archive, all));
           record.ifPresent(new ErasureRecords(archive)::add);
           // The promotion by a tool of version 0.4.0 does not close the records.
           if (PeerRegistry.get(system).gate().refusal().isPresent()) {
@@ -510,6 +511,7 @@ public final class ArchiveNode {
     return ArchiveHealth.of(
         archive.store().toString(),
         archiver,
+        cluster,
         problem(),
         settings,
         new ArchiveHealth.Times(

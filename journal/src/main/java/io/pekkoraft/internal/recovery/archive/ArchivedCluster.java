@@ -119,6 +119,9 @@ interface ArchivedCluster {
    */
   boolean hasPlainGroups();
 
+  /** Returns true if one of the named nodes may still fail to report its plain groups. */
+  boolean mayBeSilent(List<String> nodes);
+
   /**
    * Opens the content of a new base backup. The data of all event groups in it is from a single
    * instant (a consistent cut). Opening it briefly pauses the writes to these groups.

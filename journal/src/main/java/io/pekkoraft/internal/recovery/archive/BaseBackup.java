@@ -1,7 +1,11 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -44,6 +48,8 @@ import java.util.Optional;
  *     flag is cleared if an operator puts an intact file back
  * @param isDamaged true if a file is corrupt, in which case only a full read can show that the
  *     backup has been repaired. This flag implies {@code isMissing}
+ * @param silentNodes the nodes that did not report their plain groups for this backup. Version
+ *     0.4.0 ignores the field
  */
 record BaseBackup(
     @JsonProperty("claim") ArchiveGeneration generation,
@@ -56,7 +62,9 @@ record BaseBackup(
     Instant time,
     DrillResult drill,
     boolean isMissing,
-    boolean isDamaged) {
+    boolean isDamaged,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        List<String> silentNodes) {
 
   enum DrillResult {
     NOT_YET,
@@ -89,7 +97,8 @@ record BaseBackup(
         time,
         drill,
         isMissing,
-        isDamaged);
+        isDamaged,
+        silentNodes);
   }
 
   BaseBackup withMissing(boolean missing) {
@@ -112,7 +121,8 @@ record BaseBackup(
         time,
         drill,
         missing,
-        damaged);
+        damaged,
+        silentNodes);
   }
 
   BaseBackup with(DrillResult result) {
@@ -127,6 +137,7 @@ record BaseBackup(
         time,
         result,
         isMissing,
-        isDamaged);
+        isDamaged,
+        silentNodes);
   }
 }

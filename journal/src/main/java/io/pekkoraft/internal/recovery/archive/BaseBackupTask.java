@@ -27,7 +27,8 @@ import java.util.function.Function;
  * <p>A gap (a place at which writes are missing from the segments), a damaged base backup or
  * segment, a failed restore drill (test restore), or an operator's request triggers a backup
  * immediately. If this node runs Raft groups that the application has spawned itself (plain
- * groups), a backup is due at least daily, because segments do not cover those groups.
+ * groups), a backup is due at least daily, because segments do not cover those groups. It is then
+ * also due once the nodes that did not answer the last backup have returned.
  *
  * <p>The task decides on the basis of the {@link ArchiveCatalog}, the archive's table of contents,
  * which the {@link Archiver} uploads with each segment. This class is not thread-safe.
@@ -170,8 +171,13 @@ final class BaseBackupTask implements BackgroundTasks.Task {
         .reduce((older, newer) -> newer)
         .filter(base -> base.elapsedMillis() >= lossMillis)
         .filter(base -> catalog.inventory().followsBaseRequest(base.generation()))
-        .map(base -> isOutdated(base, catalog))
+        .map(base -> canBeCompleted(base) || isOutdated(base, catalog))
         .orElse(true);
+  }
+
+  private boolean canBeCompleted(BaseBackup base) {
+    var nodes = base.silentNodes();
+    return !nodes.isEmpty() && !cluster.mayBeSilent(nodes) && cluster.hasPlainGroups();
   }
 
   private boolean isOutdated(BaseBackup base, ArchiveCatalog catalog) {

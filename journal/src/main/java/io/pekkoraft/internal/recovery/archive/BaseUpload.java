@@ -196,7 +196,8 @@ final class BaseUpload implements BackgroundJob {
             Instant.ofEpochMilli(clock.baselineMicros() / 1000),
             BaseBackup.DrillResult.NOT_YET,
             /* isMissing= */ false,
-            /* isDamaged= */ false);
+            /* isDamaged= */ false,
+            content().silentNodes());
     state = State.COMPLETE;
     archiver.update(base.generation(), inventory -> inventory.with(base));
     content().stored(info);

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.values.RecordJson;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -75,8 +76,7 @@ public final class OperatorNotes {
    * promotion. As a result, either such a promotion finds the note, or this method finds the
    * promotion. If the promotion is not visible here yet, {@link ErasureRecords#add} finds it.
    *
-   * @param confirmed the newest segment that this node has read, which a search may not find if
-   *     this machine has cached the absence of earlier segments
+   * @param confirmed see {@link #newestConfirmed}
    */
   static void addErasure(Archive archive, long confirmed) {
     var stops = new ArchivedStops(archive);
@@ -88,6 +88,23 @@ public final class OperatorNotes {
     if (stops.promotion().isPresent()) {
       throw promotedWithData(archive);
     }
+  }
+
+  /**
+   * Returns a segment that a note must cover even if a search does not find it, because this
+   * machine has cached the absence of earlier segments. The nodes that have erased the data have
+   * confirmed the segment with its deletion, but this node may not be one of them.
+   */
+  static long newestConfirmed(Archive archive, List<ArchiveReport> reports) {
+    if (!archive.store().cachesAbsentNames()) {
+      return 0;
+    }
+    return ArchiveReport.newestSeen(reports)
+        .orElseThrow(() ->
+            new BackupException(
+                BackupException.Reason.FAILED,
+                "No node has reported the archive's newest segment."))
+        .segment();
   }
 
   static BackupException promotedWithData(Archive archive) {

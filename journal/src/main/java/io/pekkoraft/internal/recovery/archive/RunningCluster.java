@@ -482,6 +482,11 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
+  public boolean mayBeSilent(List<String> nodes) {
+    return BackupNode.get(system).mayBeSilent(nodes);
+  }
+
+  @Override
   public CompletableFuture<? extends BackupContent> openCut() {
     var scope = new BackupScope(data.placement(), data.machines(), Optional.of(data));
     return BackupSource.forArchive(system, scope, () -> !isArchiver());

@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests what the archive (the continuous backup) uploads, downloads and deletes over days of
@@ -119,6 +121,26 @@ class ArchiveScheduleTest extends ArchiveFixture {
     runHours(25);
 
     assertThat(bases()).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName(
+      "a base without a node's plain groups is reported, and repeated when the node returns")
+  void silentNode(boolean hasPlainGroups) {
+    start(HOURLY, 1_000_000);
+    cluster.hasPlainGroups = true;
+    cluster.silentNodes = List.of("n3");
+    runHours(28);
+    assertThat(bases()).hasSize(2);
+    assertThat(status().warnings()).singleElement().asString().contains("plain group", "[n3]");
+
+    cluster.hasPlainGroups = hasPlainGroups;
+    cluster.silentNodes = List.of();
+    runHours(4);
+
+    assertThat(bases()).hasSize(hasPlainGroups ? 3 : 2);
+    assertThat(status().warnings()).isEmpty();
   }
 
   /** The first generation has all that was written so far. */

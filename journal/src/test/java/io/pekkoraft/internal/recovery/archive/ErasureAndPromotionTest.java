@@ -30,7 +30,9 @@ class ErasureAndPromotionTest extends StandbyFixture {
     return store.on(
         "node",
         () -> {
-          OperatorNotes.addErasure(archive, catalog().end().segment());
+          var reports = cluster.members.stream().flatMap(it -> it.archiver.report().stream());
+          OperatorNotes.addErasure(
+              archive, OperatorNotes.newestConfirmed(archive, reports.toList()));
           records.add(new ErasureRecord(Optional.empty(), catalog().end().offset(), List.of()));
           return true;
         });
@@ -84,6 +86,14 @@ class ErasureAndPromotionTest extends StandbyFixture {
         };
 
     assertThat(promote(/* isForced= */ false).erasure()).contains(Long.MAX_VALUE);
+  }
+
+  @Test
+  @DisplayName("no note is written while the newest segment is unknown")
+  void unknownSegment() {
+    assertThatThrownBy(
+            () -> store.on("node", () -> OperatorNotes.newestConfirmed(archive, List.of())))
+        .hasMessageContaining("newest segment");
   }
 
   @Test

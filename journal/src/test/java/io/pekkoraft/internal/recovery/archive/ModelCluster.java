@@ -86,6 +86,7 @@ final class ModelCluster {
   Duration eraseWithin = Duration.ofDays(7);
 
   boolean hasPlainGroups;
+  List<String> silentNodes = List.of();
   int format = FormatVersions.SUPPORTED.newest();
 
   /** The disk of the scratch directory. */
@@ -362,6 +363,7 @@ final class ModelCluster {
       return ArchiveHealth.of(
           "",
           archiver,
+          this,
           problem,
           settings,
           new ArchiveHealth.Times(
@@ -434,12 +436,19 @@ final class ModelCluster {
     }
 
     @Override
+    public boolean mayBeSilent(List<String> nodes) {
+      return nodes.stream().anyMatch(silentNodes::contains);
+    }
+
+    @Override
     public CompletableFuture<ModelBackup> openCut() {
       quorumRequests++;
       beforeFences.run();
       var groups =
           each(it -> new ModelBackup.Group(it.end(), pages.apply(keysOf(it.logged.data(), ""))));
-      return completedFuture(new ModelBackup(now(), groups));
+      var backup = new ModelBackup(now(), groups);
+      backup.silentNodes = silentNodes;
+      return completedFuture(backup);
     }
   }
 

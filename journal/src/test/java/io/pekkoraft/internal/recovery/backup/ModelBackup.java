@@ -27,6 +27,8 @@ public final class ModelBackup implements BackupContent {
   private final List<BackupManifest.EventGroup> groups = new ArrayList<>();
   private final PendingFiles files = new PendingFiles();
 
+  public List<String> silentNodes = List.of();
+
   /**
    * @param checkpoint the position of {@code keys}
    * @param later the batches from there to {@code end}
@@ -121,6 +123,11 @@ public final class ModelBackup implements BackupContent {
   @Override
   public CompletableFuture<Bytes> next(String file) {
     return files.next(file);
+  }
+
+  @Override
+  public List<String> silentNodes() {
+    return silentNodes;
   }
 
   @Override

@@ -143,6 +143,9 @@ class RemotePlainGroupTest {
     assertThat(directory.resolve("backup")).doesNotExist();
 
     assertThat(newBaseBackup("n1").plainGroups()).containsExactly("first");
+    var backups = Backups.of(nodes.system("n1"));
+    awaitUntil(() ->
+        backups.archive().orElseThrow().warnings().toString().contains("only on the nodes [n3]"));
     var tolerant = Backups.of(nodes.system("n1")).withoutNodes(Set.of("n3"));
     assertThat(await(tolerant.create(directory.resolve("backup"))).plainGroups())
         .containsExactly("first");
