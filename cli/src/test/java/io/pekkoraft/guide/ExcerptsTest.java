@@ -85,14 +85,17 @@ class ExcerptsTest {
   }
 
   @Test
-  @DisplayName("the programs and the settings in scala.md are those that stacks/run runs")
+  @DisplayName(
+      "the programs and the settings in scala.md are those that integration/stacks/run runs")
   void scalaCode() throws IOException {
     var page = Path.of("docs/journal/scala.md");
     assertThat(codeBlocks(page, "scala"))
-        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Account.scala")))
-        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Customers.scala")));
+        .contains(
+            Files.readString(Path.of("integration/stacks/src/main/scala/stacks/Account.scala")))
+        .contains(
+            Files.readString(Path.of("integration/stacks/src/main/scala/stacks/Customers.scala")));
     assertThat(codeBlocks(page, "hocon"))
-        .contains(Files.readString(Path.of("stacks/src/main/resources/account.conf")));
+        .contains(Files.readString(Path.of("integration/stacks/src/main/resources/account.conf")));
   }
 
   @ParameterizedTest
