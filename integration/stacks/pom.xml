@@ -159,6 +159,50 @@
       </dependencies>
     </profile>
     <profile>
+      <!-- For Linkage. -->
+      <id>testkit</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.pekkoraft</groupId>
+          <artifactId>pekko-raft-core_2.13</artifactId>
+          <version>${pekko-raft.version}</version>
+          <classifier>testkit</classifier>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Management is only for Linkage, and would bring older modules of Pekko. -->
+      <id>management-2</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-http_${scala}</artifactId>
+          <version>2.0.1</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-discovery_${scala}</artifactId>
+          <version>${pekko}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-management_${scala}</artifactId>
+          <version>2.0.0</version>
+          <exclusions>
+            <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-management-cluster-bootstrap_${scala}</artifactId>
+          <version>2.0.0</version>
+          <exclusions>
+            <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>r2dbc</id>
       <dependencies>
         <dependency>

@@ -1,5 +1,6 @@
 package stacks.check;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Modifier;
@@ -47,23 +48,29 @@ public final class Linkage {
           Map.entry(
               "org/apache/pekko/management/",
               "org/apache/pekko/management/javadsl/PekkoManagement"),
+          Map.entry(
+              "org/apache/pekko/management/cluster/bootstrap/",
+              "org/apache/pekko/management/cluster/bootstrap/JoinDecider"),
+          Map.entry("org/apache/pekko/discovery/", "org/apache/pekko/discovery/Lookup"),
           Map.entry("org/apache/pekko/projection/", "org/apache/pekko/projection/Projection"));
 
   /** The classes that the library loads only where their dependencies exist. */
-  private static final String GUARDED = ".*[/$](BootstrapDecider|SincePekko\\w+)(\\$.*)?";
+  private static final String GUARDED = ".*[/$]SincePekko\\w+(\\$.*)?";
 
   private final Map<String, Optional<ClassNode>> classes = new HashMap<>();
   private final Set<String> problems = new TreeSet<>();
 
-  /** The argument is the path of a jar that is also on the class path. */
+  /** The argument is a class path of jars that are also on the JVM's class path. */
   public static void main(String[] arguments) throws IOException {
     var linkage = new Linkage();
-    try (var jar = new ZipFile(arguments[0])) {
-      jar.stream()
-          .filter(entry -> entry.getName().endsWith(".class"))
-          .map(entry -> entry.getName().replace(".class", ""))
-          .filter(name -> !name.matches(GUARDED))
-          .forEach(name -> linkage.check(linkage.find(name).orElseThrow()));
+    for (var path : arguments[0].split(File.pathSeparator)) {
+      try (var jar = new ZipFile(path)) {
+        jar.stream()
+            .filter(entry -> entry.getName().endsWith(".class"))
+            .map(entry -> entry.getName().replace(".class", ""))
+            .filter(name -> !name.matches(GUARDED))
+            .forEach(name -> linkage.check(linkage.find(name).orElseThrow()));
+      }
     }
     linkage.problems.forEach(System.out::println);
     System.exit(linkage.problems.isEmpty() ? 0 : 1);
