@@ -35,6 +35,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -44,10 +46,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.event.LoggingAdapter;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import scala.Option;
 import scala.concurrent.ExecutionContext;
 import scala.concurrent.duration.FiniteDuration;
 
@@ -109,6 +113,29 @@ class RaftNodeTest {
     }
   }
 
+  /** Fails on first use. Pekko 2 itself refuses a key store that is missing from the start. */
+  public record NoEngines(org.apache.pekko.actor.ActorSystem system) implements SSLEngineProvider {
+    @Override
+    public SSLEngine createServerSSLEngine(String host, int port) {
+      throw new IllegalStateException("no keys");
+    }
+
+    @Override
+    public SSLEngine createClientSSLEngine(String host, int port) {
+      throw new IllegalStateException("no keys");
+    }
+
+    @Override
+    public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+      return Option.empty();
+    }
+
+    @Override
+    public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+      return Option.empty();
+    }
+  }
+
   @ParameterizedTest
   @DisplayName(
       "a node with an unsuitable configuration refuses to start, and the error says what to change")
@@ -118,7 +145,9 @@ class RaftNodeTest {
         "pekko-raft.tls { certificate = pom.xml, private-key = pom.xml, authority = pom.xml }"
             + " | include classpath(\"pekko-raft-tls\")",
         "pekko-raft.node.enabled = off | include classpath(\"pekko-raft-node\")",
-        "pekko.remote.artery.transport = tls-tcp | can't use the TLS of Artery",
+        "pekko.remote.artery { transport = tls-tcp, ssl.ssl-engine-provider ="
+            + " \"io.pekkoraft.internal.core.transport.node.RaftNodeTest$NoEngines\" }"
+            + " | can't use the TLS of Artery",
         "pekko.actor.provider = local | include classpath(\"pekko-raft-node\")"
       })
   void refusesToStart(String settings, String expectedAdvice) throws Exception {
