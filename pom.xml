@@ -178,8 +178,8 @@
           <configuration>
             <workingDirectory>${root}</workingDirectory>
             <skipTests>${tests.compile-only}</skipTests>
-            <!-- Each mutant has its own copy of many classes, and adds about 2 MiB to the code cache. A full cache turns the compiler off. The other options save about 15 % of the time. -->
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
+            <!-- Pekko 2 needs the first option. Each mutant has its own copy of many classes, and adds about 2 MiB to the code cache. A full cache turns the compiler off. The other options save about 15 % of the time. -->
+            <argLine>--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=1800m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
             <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
