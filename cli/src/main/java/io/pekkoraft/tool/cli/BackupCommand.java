@@ -372,6 +372,12 @@ final class BackupCommand {
 
       target = replicas.map(target::withReplicas).orElse(target);
       restore(isCluster == null ? target : target.withCluster(isCluster));
+      if (acceptsErasedData && isArchive()) {
+        println(
+            "With --even-if-erased, erased data such as rows of views may be back. On the new"
+                + " cluster, rebuild the views that read erased entities, repeat any erasure that"
+                + " named no entity, and run `pekko-raft ctl erase`.");
+      }
     }
 
     private void restore(RestoreTarget target) {

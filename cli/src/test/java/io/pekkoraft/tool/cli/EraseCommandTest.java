@@ -130,7 +130,8 @@ class EraseCommandTest {
       var data = directory.resolve("new");
       var restore = "backup restore " + archive + " " + data + " --time " + before;
       assertThat(Shell.run(restore.split(" ")).exits(1).err()).contains("views", "names");
-      Shell.run((restore + " --even-if-erased").split(" ")).exits(0);
+      assertThat(Shell.run((restore + " --even-if-erased").split(" ")).exits(0).out())
+          .contains("rows of views may be back", "rebuild the views", "ctl erase");
       assertThat(secret.filesIn(data)).isEmpty();
       start(systems, "new", "");
       assertThat(ctl("entities").out()).contains(BOB).doesNotContain(ANN);
