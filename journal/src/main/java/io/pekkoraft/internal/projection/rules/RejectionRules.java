@@ -135,8 +135,9 @@ record RejectionRules(StoredBuild build) {
       throw new SequenceConflict(
           "View "
               + build.name()
-              + " can't be read, because it has missed or repeated events of its source, so its"
-              + " rows may be wrong. To keep the rows as they are, run `pekko-raft ctl accept-gap "
+              + " can't be read, because it has missed events of its source or repeated some, so"
+              + " its rows may be wrong. To keep the rows as they are, run `pekko-raft ctl"
+              + " accept-gap "
               + build.name()
               + "`. To compute them from the events that still exist, run `pekko-raft ctl rebuild "
               + build.name()

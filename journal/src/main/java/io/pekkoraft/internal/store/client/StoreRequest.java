@@ -117,6 +117,10 @@ public final class StoreRequest<R> implements WriterClient.Message {
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {
     if (failure instanceof SequenceConflict) {
+      if (request instanceof EventRequest.Append append) {
+        // The writer recognizes a stored append, unless a repair has changed the entity since.
+        return append.repairedAt() != EventRequest.Append.UNFENCED;
+      }
       return request instanceof EventRequest.Fenced || request instanceof EventRequest.Undelete;
     }
     var isWrite =

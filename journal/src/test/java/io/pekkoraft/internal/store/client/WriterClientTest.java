@@ -330,6 +330,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
     var payload = event(1, "w", 1).payload();
     List<EventRequest<?>> repairs =
         List.of(
+            new EventRequest.Append("A|1", 0, List.of(event(1, "w", 1)), List.of(), 0),
             new DeleteEntity("A|1", 2),
             new DeleteEvents("A|1", 1, 0),
             new Prune("A|1", Optional.empty(), Optional.empty(), 2, 0),
