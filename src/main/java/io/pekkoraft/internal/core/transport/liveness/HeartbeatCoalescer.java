@@ -157,6 +157,11 @@ public final class HeartbeatCoalescer {
     /** The fields that identify a heartbeat and that its reply repeats. */
     private record Heartbeat(PeerId leader, Term term, long round, LogIndex lastIndex) {}
 
+    /** Removes the heartbeats of a group that has been deleted. */
+    public synchronized void forget(String group) {
+      heartbeats.keySet().removeIf(follower -> follower.group().equals(group));
+    }
+
     /** Records a coalesced heartbeat before it is delivered to a peer. */
     public synchronized void add(PeerDelivery delivery) {
       if (delivery.message() instanceof AppendEntries heartbeat && heartbeat.entries().isEmpty()) {
