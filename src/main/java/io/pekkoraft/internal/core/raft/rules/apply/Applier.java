@@ -16,8 +16,8 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LegacyRules;
+import io.pekkoraft.internal.core.raft.rules.log.CommittedEntries;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerFailures;
@@ -344,7 +344,7 @@ public final class Applier<State> {
    *     returns whether to apply another entry. It is not called before the first entry
    * @return true if more entries can be applied immediately
    */
-  public boolean applyCommitted(RaftLog log, IntPredicate mayContinue, Listener listener) {
+  public boolean applyCommitted(CommittedEntries log, IntPredicate mayContinue, Listener listener) {
     failedEntry = Optional.empty();
     needsDroppedVersion = false;
     for (var i = 0; (i == 0 || mayContinue.test(i)) && log.committed().isAfter(lastApplied); i++) {
@@ -559,10 +559,22 @@ public final class Applier<State> {
    * @throws CommandFailed if the query handler fails
    */
   public Object answer(Query<?> query) {
+    return answer(state, query);
+  }
+
+  /**
+   * Answers a query from a result of {@link #machineState}. If that state is immutable, another
+   * thread may apply entries at the same time.
+   *
+   * @throws CommandFailed if the query handler fails
+   */
+  @SuppressWarnings("unchecked") // The state belongs to this applier's state machine.
+  public Object answer(Object machineState, Query<?> query) {
     try {
       return ApplicationCode.call(() ->
           Objects.requireNonNull(
-              queryHandler.answer(state, query), "The query handler must not return null."));
+              queryHandler.answer((State) machineState, query),
+              "The query handler must not return null."));
     } catch (ApplicationFailure e) {
       // Return every kind of failure to the client. The states cannot diverge, because a query
       // changes nothing and runs only on this peer.

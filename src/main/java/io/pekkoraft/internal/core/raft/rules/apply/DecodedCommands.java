@@ -43,6 +43,13 @@ public final class DecodedCommands {
     return null;
   }
 
+  /** Moves the commands up to and including the index {@code last} to another cache. */
+  public void moveThrough(LogIndex last, DecodedCommands target) {
+    while (!commands.isEmpty() && commands.peekFirst().index() <= last.value()) {
+      target.commands.addLast(commands.removeFirst());
+    }
+  }
+
   /**
    * Removes all cached commands. This method must be called when the leader steps down, because the
    * next leader may overwrite the entries to which the commands belong.

@@ -23,7 +23,7 @@ import java.util.function.BiConsumer;
  *    or unloaded
  * </pre>
  */
-public final class RaftLog {
+public final class RaftLog implements CommittedEntries {
   private EntryList entries;
   private LogPosition base;
   private LogIndex committed;
@@ -110,6 +110,7 @@ public final class RaftLog {
     return at(lastIndex());
   }
 
+  @Override
   public LogIndex committed() {
     return committed;
   }
@@ -117,6 +118,7 @@ public final class RaftLog {
   /**
    * The entry at {@code index}, which must be between {@link #firstIndex} and {@link #lastIndex}.
    */
+  @Override
   public LogEntry entry(LogIndex index) {
     return entries.get(slot(index));
   }
@@ -383,6 +385,7 @@ public final class RaftLog {
    * if there is no such entry. Until that {@code SKIP} entry is committed, it is not decided
    * whether the peers will apply the command.
    */
+  @Override
   public Optional<LogIndex> skippedBy(LogIndex index) {
     return skips.skippedBy(index);
   }
