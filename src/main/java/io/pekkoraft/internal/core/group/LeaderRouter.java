@@ -10,6 +10,7 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.LocalAsk.Deadline;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.RequestLimit;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
@@ -52,6 +53,8 @@ public final class LeaderRouter {
   private final PeerRegistry registry;
   private final PeerSettings.Client settings;
   private final RequestRetrier retrier;
+  private final RequestLimit commands;
+  private final RequestLimit reads;
 
   /** The messages to send when the lock is released. */
   private List<Runnable> toSend = new ArrayList<>();
@@ -94,6 +97,9 @@ public final class LeaderRouter {
     this.registry = PeerRegistry.get(peers.system());
     this.startDeadlineNanos = registry.nanoTime() + startTimeout.toNanos();
     this.settings = settings.client();
+    var maxPending = settings.limits().clientMaxPending();
+    this.commands = new RequestLimit(maxPending, "commands for group " + peers.group());
+    this.reads = new RequestLimit(maxPending, "reads for group " + peers.group());
     this.retrier =
         new RequestRetrier(
             new ClientSetup(
@@ -171,8 +177,17 @@ public final class LeaderRouter {
     });
   }
 
-  /** Sends a request to the leader, and retries it as far as the {@code retry} policy allows. */
+  /**
+   * Sends a command or a read to the leader, and retries it as far as the {@code retry} policy
+   * allows. Fails at once with {@code Overloaded} if too many are pending.
+   */
   public <R> CompletionStage<R> ask(
+      Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
+    return askWithinLimit(Target.LEADER, retry, request);
+  }
+
+  /** Sends an operator's request, which must get through even while commands are rejected. */
+  public <R> CompletionStage<R> askAsAdmin(
       Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
     return ask(Target.LEADER, retry, request, settings.timeout());
   }
@@ -188,7 +203,7 @@ public final class LeaderRouter {
       Retry retry,
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    ask(Target.LEADER, retry, request, settings.timeout(), Runnable::run, callback);
+    askWithinLimit(Target.LEADER, retry, request, Runnable::run, callback);
   }
 
   /**
@@ -205,7 +220,38 @@ public final class LeaderRouter {
    * actor system is tried first.
    */
   public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return ask(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout());
+    return askWithinLimit(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request);
+  }
+
+  private <R> CompletionStage<R> askWithinLimit(
+      Target target, Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
+    var result = new CompletableFuture<R>();
+    askWithinLimit(
+        target, retry, request, clientDispatcher(), TraceContext.wrap(LocalAsk.completing(result)));
+    return result;
+  }
+
+  private <R> void askWithinLimit(
+      Target target,
+      Retry retry,
+      Function<ActorRef<StatusReply<R>>, Request<R>> request,
+      Executor executor,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var limit = retry == Retry.AT_MOST_ONCE ? commands : reads;
+    if (!limit.tryAcquire()) {
+      callback.accept(null, limit.refusal());
+      return;
+    }
+    ask(
+        target,
+        retry,
+        request,
+        settings.timeout(),
+        executor,
+        (R result, Throwable failure) -> {
+          limit.release();
+          callback.accept(result, failure);
+        });
   }
 
   private <R> CompletionStage<R> ask(

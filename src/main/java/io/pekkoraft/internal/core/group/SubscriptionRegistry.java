@@ -3,8 +3,11 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.internal.core.common.util.CallOrder;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.RequestLimit;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -29,6 +32,7 @@ public final class SubscriptionRegistry implements Extension {
 
   private final AtomicInteger running = new AtomicInteger();
   private final AtomicLong lastNumber = new AtomicLong();
+  private final Map<String, Integer> delayed = new ConcurrentHashMap<>();
 
   /**
    * A queue for each group, which contains the subscriptions that are being opened and the commands
@@ -66,6 +70,29 @@ public final class SubscriptionRegistry implements Extension {
    */
   void holdCommandsUntil(String group, CompletionStage<?> opened) {
     order.run(group, () -> opened);
+  }
+
+  /** Like {@link #whenOpen}, but fails with {@code Overloaded} if too many commands are delayed. */
+  public <R> CompletionStage<R> proposeWhenOpen(
+      String group, int maxDelayed, Supplier<CompletionStage<R>> send) {
+    if (order.isIdle(group)) {
+      return send.get();
+    }
+    if (delayed.merge(group, 1, Integer::sum) > maxDelayed) {
+      endDelay(group);
+      return CompletableFuture.failedFuture(
+          RequestLimit.refusal(maxDelayed, "commands for group " + group));
+    }
+    return whenOpen(
+        group,
+        () -> {
+          endDelay(group);
+          return send.get();
+        });
+  }
+
+  private void endDelay(String group) {
+    delayed.computeIfPresent(group, (_, count) -> count == 1 ? null : count - 1);
   }
 
   /**
