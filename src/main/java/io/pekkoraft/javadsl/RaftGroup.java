@@ -184,7 +184,7 @@ public final class RaftGroup {
    *     must be given the same map
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if an argument or a setting is invalid, {@code self} is not
-   *     one of the founding members or belongs to another node, the actor system has no remoting,
+   *     one of the founding members or belongs to another node, the actor system has no address,
    *     the data directory (where this node stores its data) belongs to another founding member, or
    *     the machine's empty state cannot be written to a snapshot and read back
    * @throws IllegalStateException if the peer is already running, a {@linkplain #delete deletion}
@@ -229,7 +229,7 @@ public final class RaftGroup {
    *
    * @param nodes the node address of each peer of the group, including {@code self}
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing
-   *     from {@code nodes} or belongs to another node, the actor system has no remoting, the data
+   *     from {@code nodes} or belongs to another node, the actor system has no address, the data
    *     directory belongs to another peer of the group, or the machine's empty state cannot be
    *     written to a snapshot and read back
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
@@ -296,8 +296,9 @@ public final class RaftGroup {
               + nodes.get(self)
               + ", but this node is "
               + ownNode.address()
-              + ". Create the actor system with the name in the list of nodes, and set"
-              + " pekko.remote.artery.canonical.hostname and .port to the address there.");
+              + ". Create the actor system with the name in the list of nodes, and set the host and"
+              + " port there: pekko-raft.node.tcp.hostname and .port for an address with raft://,"
+              + " or pekko.remote.artery.canonical.hostname and .port for one with pekko://.");
     }
     PeerStorage.requireOwnDirectory(
         system, name, self, PeerId.sorted(nodes.keySet()), settings.values());

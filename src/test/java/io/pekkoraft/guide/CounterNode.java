@@ -15,9 +15,9 @@ public class CounterNode {
   public static void main(String[] args) {
     var nodes =
         Map.of(
-            PeerId.of("n1"), AddressFromURIString.parse("pekko://shop@127.0.0.1:7401"),
-            PeerId.of("n2"), AddressFromURIString.parse("pekko://shop@127.0.0.1:7402"),
-            PeerId.of("n3"), AddressFromURIString.parse("pekko://shop@127.0.0.1:7403"));
+            PeerId.of("n1"), AddressFromURIString.parse("raft://shop@127.0.0.1:7401"),
+            PeerId.of("n2"), AddressFromURIString.parse("raft://shop@127.0.0.1:7402"),
+            PeerId.of("n3"), AddressFromURIString.parse("raft://shop@127.0.0.1:7403"));
     start(PeerId.of(args[0]), nodes);
   }
 
@@ -26,8 +26,8 @@ public class CounterNode {
     var config =
         ConfigFactory.parseMap(
                 Map.of(
-                    "pekko.remote.artery.canonical.hostname", address.getHost().get(),
-                    "pekko.remote.artery.canonical.port", address.getPort().get(),
+                    "pekko-raft.node.tcp.hostname", address.getHost().get(),
+                    "pekko-raft.node.tcp.port", address.getPort().get(),
                     "pekko-raft.data-dir", "data/" + self))
             .withFallback(ConfigFactory.load());
     return ActorSystem.create(

@@ -103,7 +103,7 @@ class GuideTest {
             + codeBlocks(Path.of("docs/raft/membership.md"), "hocon").get(0);
     var nodes = new TreeMap<PeerId, Address>();
     for (var id : PeerId.setOf("n1", "n2", "n3")) {
-      nodes.put(id, new Address("pekko", "shop", "127.0.0.1", FreePorts.next()));
+      nodes.put(id, new Address("raft", "shop", "127.0.0.1", FreePorts.next()));
     }
     var systems = new ArrayList<ActorSystem<?>>();
     try {
@@ -120,13 +120,12 @@ class GuideTest {
               Behaviors.empty(),
               "shop",
               ConfigFactory.parseString(applicationConf)
-                  .withValue("pekko.remote.artery.canonical.hostname", fromAnyRef("127.0.0.1"))
-                  .withValue("pekko.remote.artery.canonical.port", fromAnyRef(port))
+                  .withValue("pekko-raft.node.tcp.port", fromAnyRef(port))
                   .withFallback(ConfigFactory.load("in-memory-long-timeouts")));
       systems.add(added);
       var n4 = PeerId.of("n4");
       var all = new TreeMap<>(nodes);
-      all.put(n4, new Address("pekko", "shop", "127.0.0.1", port));
+      all.put(n4, new Address("raft", "shop", "127.0.0.1", port));
       assertThat(await(GroupExamples.join(added, n4, all)).configuration().voters())
           .isEqualTo(all.keySet());
     } finally {

@@ -81,6 +81,16 @@ public final class PeerAddresses {
     }
   }
 
+  /** Removes the locator and all addresses of a group that has been deleted. */
+  public synchronized void forget(String group) {
+    locatorsByGroup.remove(group);
+    discovered.remove(group);
+    announced.keySet().removeIf(peer -> peer.group().equals(group));
+    recentlyAnnounced.removeIf(peer -> peer.group().equals(group));
+    locators = Set.copyOf(locatorsByGroup.values());
+    refresh();
+  }
+
   public boolean hasLocator(String group) {
     return locatorsByGroup.containsKey(group);
   }
@@ -123,7 +133,7 @@ public final class PeerAddresses {
    *
    * @return true if the address of the peer has changed
    */
-  public boolean recordMember(
+  public synchronized boolean recordMember(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
     if (!isUnlisted(group, peer)
         || !mayRunOn(group, peer, node, isReachable)

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -53,7 +54,7 @@ public final class DurableStorage implements Extension {
             || config.hasPath("pekko-raft.persistence.journal.class");
     applies = hasInclude && (isUsed || config.getBoolean(DataDirectory.TEMPORARY));
     if (applies) {
-      require(config, system.address().getHost(), mountInfo());
+      require(config, NodeAddress.of(system).getHost(), mountInfo());
     }
     if (Files.notExists(Path.of(directory))) {
       LoggerFactory.getLogger(DurableStorage.class)
@@ -117,7 +118,7 @@ public final class DurableStorage implements Extension {
     if (storage.applies && !storage.acceptedSnapshotDirectories.contains(snapshotDirectory)) {
       var ofGroup = ConfigValueFactory.fromAnyRef(snapshotDirectory);
       var config = system.settings().config().withValue(SNAPSHOTS_DIR, ofGroup);
-      require(config, system.address().getHost(), mountInfo());
+      require(config, NodeAddress.of(system).getHost(), mountInfo());
       storage.acceptedSnapshotDirectories.add(snapshotDirectory);
     }
   }
@@ -125,7 +126,7 @@ public final class DurableStorage implements Extension {
   /**
    * Checks the directories in {@code config}.
    *
-   * @param host the host of this node's address, or empty without remoting. By default, any storage
+   * @param host the host of this node's address, or empty in a single JVM. By default, any storage
    *     is allowed on a loopback address, where all nodes share one machine, as in tests and demos
    */
   static void require(Config config, Optional<String> host, String mountInfo) {

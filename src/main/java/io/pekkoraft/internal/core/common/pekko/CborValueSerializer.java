@@ -9,9 +9,11 @@ import io.pekkoraft.internal.core.common.jackson.AmbiguousDataException;
 import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.jackson.LosslessTypes;
 import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
+import io.pekkoraft.internal.core.common.jackson.NoActorRefs;
 import io.pekkoraft.internal.core.common.jackson.PlainValuesModule;
 import io.pekkoraft.internal.core.common.jackson.RenamedFields;
 import io.pekkoraft.internal.core.common.jackson.TimeZones;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.util.Collections;
@@ -118,7 +120,14 @@ public final class CborValueSerializer extends JacksonSerializer {
   private static ObjectMapper mapperOf(ExtendedActorSystem system) {
     return COPIES.computeIfAbsent(
         originalMapperOf(system),
-        it -> keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system));
+        it -> {
+          var mapper = keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system);
+          var config = system.settings().config();
+          return NodeAddress.isOnePort(config)
+                  && config.getString("pekko.actor.provider").equals("local")
+              ? mapper.registerModule(new NoActorRefs())
+              : mapper;
+        });
   }
 
   private static ObjectMapper originalMapperOf(ExtendedActorSystem system) {

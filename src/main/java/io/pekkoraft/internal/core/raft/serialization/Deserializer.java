@@ -158,6 +158,10 @@ public final class Deserializer implements Extension {
   }
 
   private Object readWithPekko(byte[] bytes, Format format) {
+    if (format.serializerId() == RemotingWrappers.SERIALIZER_ID
+        && !serialization.serializerByIdentity().contains(RemotingWrappers.SERIALIZER_ID)) {
+      return RemotingWrappers.read(bytes, format.manifest(), this);
+    }
     var value = valueSerializer.deserialize(bytes, format.serializerId(), format.manifest()).get();
     if (value != null && namesClassOf(value, format.manifest()) && !readers.containsKey(format)) {
       var serializer = valueSerializer.readerOf(format.serializerId(), value);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -74,7 +75,15 @@ final class PeerDiscovery implements NodeService {
    * The reply to a discovery request, which lists the members of a group and their nodes. The
    * request itself consists only of the group's name.
    */
-  record Members(long groupId, boolean isFromLeader, List<Member> members) {}
+  record Members(long groupId, boolean isFromLeader, List<Member> members) {
+    SortedMap<PeerId, Address> addresses() {
+      var addresses = new TreeMap<PeerId, Address>();
+      for (var member : members) {
+        addresses.put(PeerId.of(member.peer()), AddressFromURIString.parse(member.node()));
+      }
+      return addresses;
+    }
+  }
 
   record Member(String peer, String node) {}
 
@@ -98,7 +107,12 @@ final class PeerDiscovery implements NodeService {
     return groups.contains(group);
   }
 
-  void add(String group) {
+  synchronized void remove(String group) {
+    groups.remove(group);
+    rotation.removeIf(turn -> turn.group().equals(group));
+  }
+
+  synchronized void add(String group) {
     if (groups.add(group)) {
       rotation.add(new Turn(group, 0, node.systemClock().nanoTime()));
     }
@@ -108,7 +122,7 @@ final class PeerDiscovery implements NodeService {
    * Sends the discovery requests that are due. The node calls this method on each tick of its
    * failure detector, from one thread at a time.
    */
-  void tick() {
+  synchronized void tick() {
     for (var left = Math.min(groups.size(), GROUPS_PER_TICK); left > 0; left--) {
       Optional.ofNullable(rotation.poll()).map(this::askIfDue).ifPresent(rotation::add);
     }
@@ -140,10 +154,7 @@ final class PeerDiscovery implements NodeService {
     if (!ownId.equals(GroupId.NONE) && ownId.value() != reply.groupId()) {
       return; // The reply has no group id, or the id of a different group with the same name.
     }
-    var members = new TreeMap<PeerId, Address>();
-    for (var member : reply.members()) {
-      members.put(PeerId.of(member.peer()), AddressFromURIString.parse(member.node()));
-    }
+    var members = reply.addresses();
     members.forEach((peer, address) -> {
       if (addresses.recordMember(group, peer, address, node::isReachable)) {
         LOG.info("Node {} reports that member {}/{} runs on {}", asked, group, peer, address);
@@ -156,7 +167,16 @@ final class PeerDiscovery implements NodeService {
 
   @Override
   public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
-    var group = new String(content, UTF_8);
+    return members(new String(content, UTF_8), timeout)
+        .thenApply(members -> StatusReply.success(RaftCbor.write(members)));
+  }
+
+  /** Returns the members in the configuration of the local peer, if there is one. */
+  CompletionStage<Members> members(String group) {
+    return members(group, TIMEOUT);
+  }
+
+  private CompletionStage<Members> members(String group, Duration timeout) {
     return addresses.peersOf(group).stream()
         .flatMap(peer ->
             localPeers
@@ -165,8 +185,7 @@ final class PeerDiscovery implements NodeService {
                 .stream())
         .findFirst()
         .map(status -> status.thenApply(it -> membersOf(group, (RaftStatus) it)))
-        .orElse(CompletableFuture.completedStage(new Members(0, false, List.of())))
-        .thenApply(members -> StatusReply.success(RaftCbor.write(members)));
+        .orElse(CompletableFuture.completedStage(new Members(0, false, List.of())));
   }
 
   private Members membersOf(String group, RaftStatus status) {

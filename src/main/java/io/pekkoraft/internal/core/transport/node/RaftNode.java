@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.transport.node;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
@@ -8,7 +9,9 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.RetryingExtensionKey;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
@@ -40,8 +43,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -56,6 +61,7 @@ import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
@@ -71,12 +77,12 @@ import scala.concurrent.ExecutionContextExecutor;
  * another node ({@link #call}, {@link #tell}). A {@link PeerLocator} for each group normally
  * provides the addresses of the peers.
  *
- * <p>The first call of {@link #get} starts the extension. It requires Pekko's remoting: add {@code
- * include "pekko-raft-node"} to the application's configuration to enable remoting with suitable
- * settings. Thread-safe.
+ * <p>The first call of {@link #get} starts the extension. It requires a {@link NodeAddress}, and
+ * the include {@code pekko-raft-tcp} or {@code pekko-raft-node}. Thread-safe.
  */
 public final class RaftNode implements Extension {
-  private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
+  private static final RetryingExtensionKey<RaftNode> ID =
+      new RetryingExtensionKey<>(RaftNode::new);
 
   private record Start(CompletableFuture<Done> done) implements Extension {}
 
@@ -95,6 +101,7 @@ public final class RaftNode implements Extension {
    */
   private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
+  private final Config config;
   private final Scheduler scheduler;
   private final ExecutionContextExecutor dispatcher;
   private final Address address;
@@ -116,6 +123,7 @@ public final class RaftNode implements Extension {
   private volatile LocalPeers localPeers = LocalPeers.NONE;
 
   private RaftNode(ActorSystem<?> system) {
+    this.config = system.settings().config();
     this.scheduler = system.scheduler();
     this.clock = LogicalClock.get(system);
     this.systemClock = SystemClock.of(system);
@@ -204,8 +212,9 @@ public final class RaftNode implements Extension {
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       throw new IllegalArgumentException(
           "The settings that peers need to communicate between nodes are missing. Add include"
-              + " classpath(\"pekko-raft-node\") (or \"pekko-raft\", for a Pekko Cluster)"
-              + " to the application's configuration.");
+              + " classpath(\""
+              + (NodeAddress.isOnePort(address) ? "pekko-raft-tcp" : "pekko-raft-node")
+              + "\") (or \"pekko-raft\", for a Pekko Cluster) to the application's configuration.");
     }
     // Read the settings first. This reports a missing Netty dependency before TcpTransport loads
     // Netty's classes.
@@ -214,13 +223,14 @@ public final class RaftNode implements Extension {
   }
 
   private static Address reachableAddress(ExtendedActorSystem system) {
-    var address = system.provider().getDefaultAddress();
+    var address = NodeAddress.of(Adapter.toTyped(system));
     if (!address.hasGlobalScope()) {
       throw new IllegalArgumentException(
           "Other nodes can't reach the actor system "
               + system.name()
-              + ". Set pekko.actor.provider to remote or cluster, for example with include"
-              + " classpath(\"pekko-raft-node\") in the configuration.");
+              + ". Set pekko-raft.node.tcp.port, with include classpath(\"pekko-raft-tcp\") in the"
+              + " configuration. Or turn on Pekko's remoting, with include"
+              + " classpath(\"pekko-raft-node\").");
     }
     return address;
   }
@@ -335,8 +345,8 @@ public final class RaftNode implements Extension {
   /**
    * Returns the extension of the actor system, and starts it on the first call.
    *
-   * @throws IllegalArgumentException if remoting or {@code pekko-raft.node.enabled} is off, or if a
-   *     setting is out of range
+   * @throws IllegalArgumentException if the node has no address, if {@code pekko-raft.node.enabled}
+   *     is off, or if a setting is out of range
    */
   public static RaftNode get(ActorSystem<?> system) {
     return ID.apply(system);
@@ -344,7 +354,7 @@ public final class RaftNode implements Extension {
 
   /** Returns the extension of the actor system, or empty if it has not been started. */
   public static Optional<RaftNode> find(ActorSystem<?> system) {
-    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+    return ID.find(system);
   }
 
   /**
@@ -393,6 +403,13 @@ public final class RaftNode implements Extension {
    */
   public void discoverMembersOf(String group) {
     peerDiscovery.add(group);
+  }
+
+  /** Removes all that this node knows about a group that has been deleted. */
+  public void forget(String group) {
+    peerDiscovery.remove(group);
+    peerAddresses.forget(group);
+    unansweredHeartbeats.forget(group);
   }
 
   /** Returns true if the group has a fixed map of nodes, and this node accepts newcomers. */
@@ -459,6 +476,24 @@ public final class RaftNode implements Extension {
   /** Returns the node on which a peer runs, or empty if the node is unknown. */
   public Optional<Address> nodeOf(String group, PeerId peer) {
     return peerAddresses.of(group, peer);
+  }
+
+  /**
+   * Returns the {@code host:port} to connect to for each member in the configuration of the group's
+   * local peer. The map is empty if no peer of the group runs here.
+   */
+  public CompletionStage<SortedMap<PeerId, String>> memberEndpoints(String group) {
+    return peerDiscovery
+        .members(group)
+        .thenApply(reply -> {
+          var tcp = TcpSettings.of(config);
+          var endpoints = new TreeMap<PeerId, String>();
+          reply
+              .addresses()
+              .forEach(
+                  (peer, node) -> endpoints.put(peer, node.host().get() + ":" + tcp.port(node)));
+          return endpoints;
+        });
   }
 
   /**

@@ -141,14 +141,14 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
               + ", but this is "
               + self
               + ". Correct the address of this node in the settings of the other node, or"
-              + " correct pekko.remote.artery.canonical on this node.");
+              + " the settings of its own address on this node.");
     }
     // Reject control characters, because the address will appear in log lines.
     if (!PrintableText.isPrintable(hello.from())) {
       throw new ProtocolException(
           "The node's address "
               + PrintableText.line(hello.from())
-              + " has control characters. Correct pekko.remote.artery.canonical on that node.");
+              + " has control characters. Correct the address in the settings of that node.");
     }
     if (from != null && !from.equals(hello.from())) {
       throw new ProtocolException("The node sent a hello in the name of " + hello.from() + ".");

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.transport.tcp;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import java.net.InetAddress;
@@ -62,8 +63,15 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
    *     name is needed and cannot be resolved
    */
   InetSocketAddress bindAddress(Config config, Address self) {
-    var artery = arteryBindAddress(config, self);
-    return new InetSocketAddress(artery.host().get(), port(artery));
+    var bound = boundAddress(config, self);
+    return new InetSocketAddress(bound.host().get(), port(bound));
+  }
+
+  /** Returns {@code self} with the host and port of the settings for binding. */
+  Address boundAddress(Config config, Address self) {
+    return NodeAddress.isOnePort(self)
+        ? NodeAddress.bound(config, self)
+        : arteryBindAddress(config, self);
   }
 
   Address arteryBindAddress(Config config, Address self) {
@@ -103,7 +111,8 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
    * address.
    */
   static Optional<SocketAddress> localAddress(Config config) {
-    var host = config.getString(ARTERY + "advanced.tcp.outbound-client-hostname");
+    var key = ARTERY + "advanced.tcp.outbound-client-hostname";
+    var host = config.hasPath(key) ? config.getString(key) : ""; // Missing without pekko-remote.
     return host.isEmpty() ? Optional.empty() : Optional.of(new InetSocketAddress(host, 0));
   }
 
@@ -126,25 +135,13 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
   }
 
   /**
-   * Returns the port on which a node accepts this library's connections, which is its Artery port
-   * plus the port offset.
+   * Returns the port on which a node accepts this library's connections, which is the port of a
+   * one-port node's address, or else its Artery port plus the port offset.
    *
    * @throws IllegalArgumentException if the port is out of range
    */
-  int port(Address node) {
-    return port(node, (Integer) node.port().get());
-  }
-
-  /**
-   * Returns the same value as {@link #port(Address)}, but does not throw if the port is out of
-   * range. This method is meant for log messages.
-   */
-  int uncheckedPort(Address node) {
-    return (Integer) node.port().get() + portOffset;
-  }
-
-  private int port(Address node, int arteryPort) {
-    var port = arteryPort + portOffset;
+  public int port(Address node) {
+    var port = uncheckedPort(node);
     if (port < 1 || port > 65_535) {
       throw new IllegalArgumentException(
           node
@@ -155,5 +152,13 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
               + ".port-offset on all nodes.");
     }
     return port;
+  }
+
+  /**
+   * Returns the same value as {@link #port(Address)}, but does not throw if the port is out of
+   * range. This method is meant for log messages.
+   */
+  int uncheckedPort(Address node) {
+    return (Integer) node.port().get() + (NodeAddress.isOnePort(node) ? 0 : portOffset);
   }
 }

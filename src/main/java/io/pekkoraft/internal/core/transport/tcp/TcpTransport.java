@@ -17,6 +17,7 @@ import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.pekkoraft.internal.core.common.settings.TrustedNetwork;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeMessage;
@@ -24,6 +25,7 @@ import io.pekkoraft.internal.core.transport.NodeMessageSerializer;
 import io.pekkoraft.internal.core.transport.NodeTransport;
 import io.pekkoraft.internal.core.transport.tls.NodeTls;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Instant;
@@ -43,8 +45,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The {@link NodeTransport} that sends messages over the library's own TCP connections, which use
- * less CPU time than Pekko's Artery remoting. Each node listens on its Artery port plus a
- * configured offset, and uses TLS if Artery does.
+ * less CPU time than Pekko's Artery remoting. The port on which a node listens follows from its
+ * {@link NodeAddress}.
  *
  * <p>Two nodes communicate over two connections, one for each direction. {@link OutboundConnection}
  * is the sending side of a connection, and {@link InboundConnection} is the receiving side. {@link
@@ -68,6 +70,7 @@ public final class TcpTransport implements NodeTransport {
   private static final int TCP_USER_TIMEOUT_MILLIS = 5000;
 
   private final String self;
+  private final boolean isOnePort;
   private final long uid;
   private final TcpSettings settings;
   private final InetSocketAddress bindAddress;
@@ -106,6 +109,7 @@ public final class TcpTransport implements NodeTransport {
    */
   public TcpTransport(ExtendedActorSystem system, Address self, long uid, TcpSettings settings) {
     this.self = self.toString();
+    this.isOnePort = NodeAddress.isOnePort(self);
     this.uid = uid;
     this.hellos = new HelloExchange(this.self);
     this.settings = settings;
@@ -115,7 +119,7 @@ public final class TcpTransport implements NodeTransport {
     this.localAddress = TcpSettings.localAddress(system.settings().config());
     this.format = new FrameFormat(new NodeMessageSerializer(system));
     this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
-    this.tls = NodeTls.of(system, settings.arteryBindAddress(system.settings().config(), self));
+    this.tls = NodeTls.of(system, settings.boundAddress(system.settings().config(), self));
     this.loops = EventLoops.acquire(system.settings());
     this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
     system.registerOnTermination(this::disconnect);
@@ -126,7 +130,7 @@ public final class TcpTransport implements NodeTransport {
     // An unresolved address fails below, with the reason.
     if (!isNetworkTrusted && !bindAddress.isUnresolved() && isOpenToAnyone()) {
       disconnect();
-      throw OpenPorts.refusal(bindAddress);
+      throw OpenPorts.refusal(bindAddress, isOnePort);
     }
     this.listener = listener;
     var bootstrap = new ServerBootstrap();
@@ -147,13 +151,24 @@ public final class TcpTransport implements NodeTransport {
               + bindAddress.getHostString()
               + ":"
               + bindAddress.getPort()
-              + " for other nodes. This port is the Artery port plus"
-              + " pekko-raft.node.tcp.port-offset. If another process uses it, change the Artery"
-              + " port, or the offset on all nodes: "
+              + " for other nodes. "
+              + bindAdvice()
+              + ": "
               + bindFuture.cause(),
           bindFuture.cause());
     }
     channels.add(bindFuture.channel());
+  }
+
+  private String bindAdvice() {
+    if (!(bindAddress.getAddress() instanceof InetAddress host) || !OpenPorts.isOwn(host)) {
+      return "The host is not an address of this machine. Correct it or, behind NAT, set "
+          + (isOnePort ? "pekko-raft.node.tcp.bind-hostname" : "pekko.remote.artery.bind.hostname");
+    }
+    return isOnePort
+        ? "If another process uses the port, stop that process or change pekko-raft.node.tcp.port"
+        : "This port is the Artery port plus pekko-raft.node.tcp.port-offset. If another process"
+            + " uses it, change the Artery port, or the offset on all nodes";
   }
 
   @Override
