@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +59,7 @@ public final class Effect<Result, State> {
    */
   @ApiMayChange
   public List<TimerChange> timers() {
-    return Link.toList(changes.timers);
+    return Link.toList(changes.timers, Function.identity());
   }
 
   /**
@@ -66,7 +67,15 @@ public final class Effect<Result, State> {
    * effect.
    */
   public List<Object> published() {
-    return Link.toList(changes.published);
+    return Link.toList(changes.published, Published::value);
+  }
+
+  /**
+   * Returns the key of each of the {@link #published} values. A value that was published without a
+   * key has the empty key.
+   */
+  public List<String> publishedKeys() {
+    return Link.toList(changes.published, Published::key);
   }
 
   @Override
@@ -116,12 +125,12 @@ public final class Effect<Result, State> {
   public static final class Builder<State> {
     private final @Nullable State state;
     private final @Nullable Link<TimerChange> timers;
-    private final @Nullable Link<Object> published;
+    private final @Nullable Link<Published> published;
 
     private Builder(
         @Nullable State state,
         @Nullable Link<TimerChange> timers,
-        @Nullable Link<Object> published) {
+        @Nullable Link<Published> published) {
       this.state = state;
       this.timers = timers;
       this.published = published;
@@ -178,8 +187,20 @@ public final class Effect<Result, State> {
      * @param value an immutable value that Pekko Serialization supports; must not be null
      */
     public Builder<State> thenPublish(Object value) {
+      return thenPublish("", value);
+    }
+
+    /**
+     * Publishes a value like {@link #thenPublish(Object)}, but under a key by which subscribers can
+     * {@linkplain Keys select} it. If the value is lost, only the subscriptions that select its key
+     * fail. One command may publish 4 MiB under keys, of which a subscriber can receive 512 KiB.
+     *
+     * @throws IllegalArgumentException if the key is longer than {@link Keys#MAX_LENGTH}
+     */
+    public Builder<State> thenPublish(String key, Object value) {
+      Keys.requireValidLength(key);
       requireNonNull(value, "value must not be null");
-      return new Builder<>(state, timers, new Link<>(published, value));
+      return new Builder<>(state, timers, new Link<>(published, new Published(key, value)));
     }
 
     /**
@@ -190,18 +211,20 @@ public final class Effect<Result, State> {
     }
   }
 
+  private record Published(String key, Object value) {}
+
   /**
    * An immutable linked list, to which a builder can append an element without copying the earlier
    * elements. Null represents the empty list.
    */
   private record Link<T>(@Nullable Link<T> earlier, T last) {
-    static <T> List<T> toList(@Nullable Link<T> end) {
+    static <T, R> List<R> toList(@Nullable Link<T> end, Function<T, R> part) {
       if (end == null) {
         return List.of();
       }
-      var list = new ArrayList<T>();
+      var list = new ArrayList<R>();
       for (var link = end; link != null; link = link.earlier) {
-        list.add(link.last);
+        list.add(part.apply(link.last));
       }
       Collections.reverse(list);
       return Collections.unmodifiableList(list);

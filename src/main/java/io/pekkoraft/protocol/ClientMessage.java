@@ -2,6 +2,7 @@ package io.pekkoraft.protocol;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.IndexedResult;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
@@ -121,6 +122,50 @@ public sealed interface ClientMessage extends RaftMessage {
     }
   }
 
+  /** A subscriber's request for the next published values. */
+  @InternalApi
+  sealed interface Poll extends Request<Object> {
+    GroupId groupId();
+
+    LogIndex after();
+
+    Optional<PeerId> leader();
+
+    default Keys keys() {
+      return Keys.all();
+    }
+
+    /** Returns for how many seconds at most the peer waits for values before it replies. */
+    default int rounds() {
+      return 1;
+    }
+  }
+
+  /** Like {@link PollNotifications}, but asks only for the values of some keys. */
+  @InternalApi
+  record PollKeys(
+      GroupId groupId,
+      Keys keys,
+      LogIndex after,
+      Optional<PeerId> leader,
+      int rounds,
+      ActorRef<StatusReply<Object>> replyTo)
+      implements Poll {
+    public static final int MAX_ROUNDS = 5;
+
+    public PollKeys {
+      Objects.requireNonNull(groupId, "groupId must not be null");
+      Objects.requireNonNull(keys, "keys must not be null");
+      Objects.requireNonNull(after, "after must not be null");
+      Objects.requireNonNull(leader, "leader must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+      if (rounds < 1 || rounds > MAX_ROUNDS) {
+        throw new IllegalArgumentException(
+            "rounds must be from 1 to " + MAX_ROUNDS + ", but was " + rounds + ".");
+      }
+    }
+  }
+
   /**
    * Asks any peer for the notifications (values that the state machine has published) after a log
    * index. {@code RaftGroup.subscribe} sends this request. If the peer has no such notifications,
@@ -138,7 +183,7 @@ public sealed interface ClientMessage extends RaftMessage {
       LogIndex after,
       Optional<PeerId> leader,
       ActorRef<StatusReply<Object>> replyTo)
-      implements Request<Object> {
+      implements Poll {
     public PollNotifications {
       Objects.requireNonNull(groupId, "groupId must not be null");
       Objects.requireNonNull(after, "after must not be null");

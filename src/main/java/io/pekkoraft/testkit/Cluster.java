@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Command;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
@@ -403,7 +404,7 @@ public final class Cluster {
    * {@code thenPublish}.
    */
   public <T> SimulatedSubscriber<T> subscribe(Class<T> type) {
-    return subscribe(type, Optional.empty());
+    return subscribe(type, Keys.all());
   }
 
   /**
@@ -411,12 +412,23 @@ public final class Cluster {
    * machine publishes after the log index {@code after}.
    */
   public <T> SimulatedSubscriber<T> subscribe(Class<T> type, LogIndex after) {
-    return subscribe(type, Optional.of(after));
+    return subscribe(type, Keys.all(), after);
   }
 
-  private <T> SimulatedSubscriber<T> subscribe(Class<T> type, Optional<LogIndex> after) {
+  /** Starts a subscriber like {@link #subscribe(Class)}, but only for the values of some keys. */
+  public <T> SimulatedSubscriber<T> subscribe(Class<T> type, Keys keys) {
+    return subscribe(type, keys, Optional.empty());
+  }
+
+  /** Starts a subscriber for the values of some keys after the log index {@code after}. */
+  public <T> SimulatedSubscriber<T> subscribe(Class<T> type, Keys keys, LogIndex after) {
+    return subscribe(type, keys, Optional.of(after));
+  }
+
+  private <T> SimulatedSubscriber<T> subscribe(Class<T> type, Keys keys, Optional<LogIndex> after) {
     var name = PeerId.of("s" + (subscribers.size() + 1));
-    var subscriber = new SimulatedSubscriber<>(name, shared, () -> List.copyOf(ids), type, after);
+    var subscriber =
+        new SimulatedSubscriber<>(name, shared, () -> List.copyOf(ids), type, keys, after);
     subscribers.add(subscriber);
     return subscriber;
   }

@@ -1,20 +1,25 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.internal.core.common.util.ContentEquality;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues;
 import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
+import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
- * Checks that each simulated subscriber receives the values published after its starting point
- * exactly once and in order, unless its subscription fails with a justified error. This class is
- * one of the {@link Oracles}, the checkers that observe a simulated run and fail it when a rule is
- * violated.
+ * Checks that each simulated subscriber receives the values of its keys published after its
+ * starting point exactly once and in order, unless its subscription fails with a justified error.
+ * This class is one of the {@link Oracles}, the checkers that observe a simulated run and fail it
+ * when a rule is violated.
  *
  * <p>A command handler can publish values, and the values of one command form a
  * <em>notification</em>. This oracle takes the expected notifications directly from the command
@@ -23,25 +28,56 @@ import java.util.TreeMap;
  */
 final class NotificationOracle {
   private final Oracles.Violations violations;
-  private final NavigableMap<LogIndex, SerializedNotification> published = new TreeMap<>();
+  private final NavigableMap<LogIndex, Published> published = new TreeMap<>();
+
+  /**
+   * What one command has published.
+   *
+   * @param keys the key of each value, including the values that were lost
+   */
+  private record Published(List<String> keys, PublishedValues kept) {
+    long countOf(Keys selected) {
+      return keys.stream().filter(key -> isSelected(key, selected)).count();
+    }
+
+    SerializedNotification valuesOf(Keys selected) {
+      var all = kept.select(Keys.all()).values();
+      return new SerializedNotification(
+          kept.index(),
+          IntStream.range(0, all.size())
+              .filter(i -> isSelected(kept.keys().get(i), selected))
+              .mapToObj(all::get)
+              .toList());
+    }
+
+    /** Does not call {@link Keys#matches}, which is under test. */
+    private static boolean isSelected(String key, Keys selected) {
+      return key.startsWith(selected.key())
+          && (!selected.exact() || key.length() == selected.key().length());
+    }
+  }
 
   NotificationOracle(Oracles.Violations violations) {
     this.violations = violations;
   }
 
-  /**
-   * Records the values that a command has published when a peer applied it, and checks that they do
-   * not exceed the size limit.
-   */
-  void published(SerializedNotification values) {
-    violations.require(
-        values.size() <= SerializedNotification.MAX_BYTES,
-        "the values that a command publishes fit into %s bytes: the values at index %s have %s"
-            + " bytes",
-        SerializedNotification.MAX_BYTES,
-        values.index(),
-        values.size());
-    published.putIfAbsent(values.index(), values);
+  /** Records the values that a command has published when a peer applied it. */
+  void published(List<String> keys, PublishedValues kept) {
+    published.putIfAbsent(kept.index(), new Published(keys, kept));
+  }
+
+  /** Returns true if a value of {@code keys} was published after {@code position}. */
+  boolean hasValuesAfter(LogIndex position, Keys keys) {
+    return firstAfter(position, keys).isPresent();
+  }
+
+  private Optional<Published> firstAfter(LogIndex position, Keys keys) {
+    for (var each : published.tailMap(position, false).values()) {
+      if (each.countOf(keys) > 0) {
+        return Optional.of(each);
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -70,21 +106,27 @@ final class NotificationOracle {
   }
 
   /**
-   * Checks that {@code next}, which a subscriber has just received, is the first notification after
-   * {@code position}.
+   * Checks that {@code next}, which a subscriber has just received, is the first notification of
+   * {@code keys} after {@code position}, and lacks no value.
    *
    * @param position the log index up to which the subscriber had already received all notifications
    */
   void received(
-      PeerId subscriber, LogIndex position, SerializedNotification next, CommandCodec codec) {
-    var expected = published.higherEntry(position);
+      PeerId subscriber,
+      Keys keys,
+      LogIndex position,
+      SerializedNotification next,
+      CommandCodec codec) {
+    var expected = firstAfter(position, keys).orElse(null);
     violations.require(
-        expected != null && isSame(expected.getValue(), next, codec),
+        expected != null
+            && expected.countOf(keys) == next.values().size()
+            && isSame(expected.valuesOf(keys), next, codec),
         "a subscriber gets each value once and in order: after index %s, %s gets %s instead of %s",
         position,
         subscriber,
         next,
-        expected == null ? "nothing" : expected.getValue());
+        expected == null ? "nothing" : expected.valuesOf(keys));
   }
 
   /**

@@ -19,8 +19,8 @@ import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
+import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
-import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
@@ -163,7 +163,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       }
       reportApplied(context, command, Optional.of(effect), current);
       requireSerializableResult(command, effect.result());
-      reportPublished(context.index(), command, effect.published());
+      reportPublished(context.index(), command, effect);
       return withState(effect, current);
     };
   }
@@ -184,23 +184,24 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
         builder = builder.thenCancelTimer(change.name());
       }
     }
+    var keys = effect.publishedKeys().iterator();
     for (var value : effect.published()) {
-      builder = builder.thenPublish(value);
+      builder = builder.thenPublish(keys.next(), value);
     }
     return builder.thenReply(effect.result());
   }
 
-  private void reportPublished(LogIndex index, Command<?> command, List<Object> values) {
-    if (values.isEmpty()) {
+  private void reportPublished(LogIndex index, Command<?> command, Effect<?, S> effect) {
+    if (effect.published().isEmpty()) {
       return;
     }
-    try {
-      oracles.notifications().published(SerializedNotification.of(index, values, codec));
-      values.forEach(value -> requireSerializable(command, value));
-    } catch (SerializedNotification.UndeliverableException e) {
-      oracles.notifications().published(new SerializedNotification(index, List.of()));
-      oracles.effectNotSerializable(command, e.getMessage());
-    }
+    var values = PublishedValues.of(index, effect, codec);
+    oracles.notifications().published(effect.publishedKeys(), values);
+    values
+        .loss()
+        .ifPresentOrElse(
+            loss -> oracles.effectNotSerializable(command, loss.problem()),
+            () -> effect.published().forEach(value -> requireSerializable(command, value)));
   }
 
   /**

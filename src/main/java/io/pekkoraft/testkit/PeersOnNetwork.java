@@ -9,6 +9,7 @@ import io.pekkoraft.protocol.ClientMessage.CloseSession;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;
 import io.pekkoraft.protocol.ClientMessage.OpenSession;
+import io.pekkoraft.protocol.ClientMessage.PollKeys;
 import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
@@ -93,6 +94,8 @@ final class PeersOnNetwork {
       case PollNotifications poll ->
           new PollNotifications(
               poll.groupId(), poll.after(), poll.leader(), replyOverNetwork(to, poll.replyTo()));
+      case PollKeys(var group, var keys, var after, var leader, var rounds, var replyTo) ->
+          new PollKeys(group, keys, after, leader, rounds, replyOverNetwork(to, replyTo));
       case ReadWithIndex<?> read -> withReplyOverNetwork(to, read);
       case OpenSession open -> new OpenSession(replyOverNetwork(to, open.replyTo()));
       case ProposeOnce<?> once -> withReplyOverNetwork(to, once);

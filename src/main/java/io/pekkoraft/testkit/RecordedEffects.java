@@ -35,7 +35,11 @@ record RecordedEffects(CommandCodec codec) {
         lines.add(CANCEL + name);
       }
     }
-    effect.published().forEach(value -> lines.add("publish " + encode(value)));
+    var keys = effect.publishedKeys().iterator();
+    for (var value : effect.published()) {
+      var key = URLEncoder.encode(keys.next(), StandardCharsets.UTF_8);
+      lines.add("publish " + (key.isEmpty() ? "" : key + " ") + encode(value));
+    }
     return lines;
   }
 

@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
@@ -44,6 +45,7 @@ public final class SimulatedSubscriber<T> {
   private final SimulatedClient.Shared shared;
   private final NotificationOracle oracle;
   private final Class<T> type;
+  private final Keys keys;
   private final Node node;
   private final CommandCodec codec;
   private final ActorSystem<SubscriberActor.Message> actor;
@@ -65,10 +67,12 @@ public final class SimulatedSubscriber<T> {
       SimulatedClient.Shared shared,
       Supplier<List<PeerId>> peers,
       Class<T> type,
+      Keys keys,
       Optional<LogIndex> after) {
     this.shared = shared;
     this.oracle = shared.oracles().notifications();
     this.type = type;
+    this.keys = keys;
     this.position = after;
     this.node = new Node(shared.world(), name, 1, null);
     var settings = shared.settings();
@@ -80,7 +84,7 @@ public final class SimulatedSubscriber<T> {
             new Transport(),
             node::nanoTime,
             shared.world().random());
-    var start = SubscriptionStart.of(after, Optional.empty(), settings);
+    var start = SubscriptionStart.of(after, Optional.empty(), settings).withKeys(keys);
     var listener = new Listener(oracle.lastPublished());
     this.actor =
         shared
@@ -184,13 +188,13 @@ public final class SimulatedSubscriber<T> {
   }
 
   /**
-   * Returns true if the subscriber's {@link #position} has reached the last value that was
-   * published so far, or if the subscriber has failed or crashed.
+   * Returns true if the subscriber's {@link #position} has reached the last value of its keys that
+   * was published so far, or if the subscriber has failed or crashed.
    */
   boolean isSettled() {
     return !node.isAlive()
         || failure.isPresent()
-        || position.filter(index -> index.isAtLeast(oracle.lastPublished())).isPresent();
+        || position.filter(index -> !oracle.hasValuesAfter(index, keys)).isPresent();
   }
 
   private final class Listener implements SubscriberActor.Listener {
@@ -211,7 +215,7 @@ public final class SimulatedSubscriber<T> {
     @Override
     public void received(List<SerializedNotification> page) {
       for (var published : page) {
-        oracle.received(node.peer(), position.orElseThrow(), published, codec);
+        oracle.received(node.peer(), keys, position.orElseThrow(), published, codec);
         position = Optional.of(published.index());
         published.decode(type, codec).ifPresent(notifications::add);
       }

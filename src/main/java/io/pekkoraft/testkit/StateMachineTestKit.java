@@ -302,7 +302,12 @@ public final class StateMachineTestKit<State> {
       throw new AssertionError(
           "A peer would stop applying its log: " + applier.failedEntry().get().reason());
     }
-    var loss = applier.notifications().lastLoss().filter(it -> it.index().equals(log.lastIndex()));
+    var loss =
+        applier
+            .runtime()
+            .notifications()
+            .lastLoss()
+            .filter(it -> it.index().equals(log.lastIndex()));
     if (loss.isPresent()) {
       throw new AssertionError(loss.get().description());
     }

@@ -153,9 +153,10 @@ public class SubscribeTest {
         .isInstanceOf(SubscriptionFailed.class)
         .hasMessageContaining("Unserializable can't be serialized");
 
+    var afterLoss = await(group.readWithIndex(new GetCount())).index();
     await(group.propose(Post.of(many)));
     assertThatThrownBy(
-            () -> await(group.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system)))
+            () -> await(group.subscribe(Posted.class, afterLoss).runWith(Sink.head(), system)))
         .cause()
         .isInstanceOf(SubscriptionFailed.class)
         .hasMessageContaining("the limit is 524288");

@@ -34,30 +34,39 @@ final class NotificationMutants {
             "notifications: a full buffer forgets that it has discarded values",
             ONCE,
             Scenario.SUBSCRIBERS,
-            edit(BUFFER, "lastDiscarded = LogIndex.of(oldest.index());", "")),
+            edit(BUFFER, "ranges = withKeysOf(oldest, ranges);", "")),
         mutant(
             "notifications: a page repeats the subscriber's last values",
             ONCE,
             Scenario.SUBSCRIBERS,
-            edit(BUFFER, "found >= 0 ? found + 1", "found >= 0 ? found")),
+            edit(
+                BUFFER,
+                "buffered.apply(middle).index().isAfter(index)",
+                "buffered.apply(middle).index().isAtLeast(index)")),
         mutant(
             "notifications: values count before their entry is applied",
             ONCE,
             Scenario.PUBLISHING,
-            edit(APPLIER, "publishing = values;", "values.ifPresent(notifications::add);")),
+            edit(
+                APPLIER,
+                "runtime = runtimeBefore;",
+                "runtime = runtimeBefore.withNotifications(runtime.notifications());")),
         mutant(
             "notifications: an installed snapshot makes no gap",
             ONCE,
             Scenario.SNAPSHOT_UNDER_SUBSCRIBER,
-            edit(APPLIER, "notifications.restore(runtime.lastPublished());", "")),
+            edit(
+                APPLIER,
+                "runtime = snapshot.runtime();",
+                "runtime = snapshot.runtime().withNotifications(runtime.notifications());")),
         mutant(
             "notifications: each snapshot makes a gap",
             GOES_ON,
             Scenario.SUBSCRIBER_AND_RESTARTS,
             edit(
-                APPLIER,
-                "notifications.restore(runtime.lastPublished());",
-                "notifications.restore(lastApplied);")),
+                "RuntimeStateFormat",
+                "notifications = NotificationFormat.read(in);",
+                "NotificationFormat.read(in);")),
         mutant(
             "notifications: a peer serves the subscriber of another group",
             ONCE,

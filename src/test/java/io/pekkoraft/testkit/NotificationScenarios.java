@@ -35,7 +35,7 @@ public final class NotificationScenarios {
     cluster.replicate(command, cluster.connected().size());
   }
 
-  private static void takeSnapshot(Cluster cluster, PeerId peer) {
+  static void takeSnapshot(Cluster cluster, PeerId peer) {
     var replies = new ArrayList<StatusReply<LogPosition>>();
     cluster.<StatusReply<LogPosition>>ask(peer, TakeSnapshot::new, replies::add);
     cluster.await(peer + " has a snapshot", () -> !replies.isEmpty());
@@ -61,7 +61,7 @@ public final class NotificationScenarios {
     return subscriber.failure().map(failure -> ((SubscriptionFailed) failure).reason());
   }
 
-  private static void awaitFailure(Cluster cluster, SimulatedSubscriber<?> subscriber, Reason why) {
+  static void awaitFailure(Cluster cluster, SimulatedSubscriber<?> subscriber, Reason why) {
     cluster.await(
         "the subscriber fails", Duration.ofSeconds(40), () -> subscriber.failure().isPresent());
     assertThat(reasonOf(subscriber)).contains(why);
@@ -150,13 +150,12 @@ public final class NotificationScenarios {
           cluster.peers().forEach(cluster::restart);
 
           var resumed = cluster.subscribe(Posted.class, afterA);
-          var tooLate = cluster.subscribe(Posted.class, afterA.previous());
+          var behind = cluster.subscribe(Posted.class, afterA.previous());
           post(cluster, "b");
 
           awaitTexts(cluster, live, "a", "b");
           awaitTexts(cluster, resumed, "b");
-          awaitFailure(cluster, tooLate, Reason.VALUES_DISCARDED);
-          assertThat(tooLate.values()).isEmpty();
+          awaitTexts(cluster, behind, "a", "b");
         });
   }
 
@@ -179,10 +178,19 @@ public final class NotificationScenarios {
         });
   }
 
-  /** The subscriber waits at a follower, which gets a snapshot instead of the next command. */
+  /**
+   * The subscriber waits at a follower, which gets a snapshot instead of the next command. The
+   * snapshot is of a peer that has discarded that command's values.
+   */
   public static void snapshotUnderSubscriber(long seed) {
     simulation(seed)
         .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          cluster.settings(leader, "notifications.buffer-size = 1");
+          cluster.restart(leader);
+          if (!cluster.awaitLeader().equals(leader)) {
+            cluster.admin().transfer(cluster.awaitLeader(), Optional.of(leader));
+          }
           var subscriber = openSubscriber(cluster);
           var follower = cluster.others(cluster.awaitLeader()).get(0);
           post(cluster, "a");
@@ -190,17 +198,18 @@ public final class NotificationScenarios {
           cluster.others(follower).forEach(subscriber::disconnect);
           cluster.isolate(follower);
           post(cluster, "b");
+          post(cluster, "c");
           cluster.others(follower).forEach(peer -> takeSnapshot(cluster, peer));
           cluster.runFor(Duration.ofSeconds(6));
           cluster.heal();
-          post(cluster, "c");
+          post(cluster, "d");
           assertThat(cluster.coverage().of(Coverage.Kind.SNAPSHOT)).containsKey("sent");
           cluster.runFor(Duration.ofSeconds(3));
           assertThat(subscriber.values()).as("the follower lacks b").hasSize(1);
 
           subscriber.reconnect();
 
-          awaitTexts(cluster, subscriber, "a", "b", "c");
+          awaitTexts(cluster, subscriber, "a", "b", "c", "d");
         });
   }
 
@@ -212,7 +221,7 @@ public final class NotificationScenarios {
           post(cluster, "a");
           var peers = List.copyOf(cluster.peers());
           for (var peer : peers.subList(0, 2)) {
-            takeSnapshot(cluster, peer);
+            cluster.settings(peer, "notifications.buffer-size = 1");
             cluster.restart(peer);
           }
           post(cluster, "b");

@@ -50,7 +50,7 @@ class NotificationSimulationTest {
   }
 
   @Test
-  @DisplayName("a restart from snapshots fails only the subscriber that has missed a value")
+  @DisplayName("subscribers resume after a restart from snapshots, also behind those snapshots")
   void restartFromSnapshots() {
     overSeeds(NotificationScenarios::restartFromSnapshots);
   }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.group.client;
 
 import io.pekkoraft.IndexedResult;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
@@ -13,9 +14,11 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
+import io.pekkoraft.protocol.ClientMessage.PollKeys;
 import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import java.time.Duration;
@@ -46,12 +49,6 @@ import org.apache.pekko.pattern.StatusReply;
  * time.
  */
 public final class SubscriberActor extends AbstractBehavior<Object> {
-  /**
-   * How long the actor waits for a reply. The timeout is twice the longest time for which a peer
-   * lets a poll wait for new values.
-   */
-  private static final Duration REPLY_TIMEOUT = InternalLimits.POLL_WAIT.multipliedBy(2);
-
   /**
    * How long the search for a peer that still has the requested values (a {@link GapSearch}) may
    * continue after every peer has been asked. The search continues because a peer that has not
@@ -86,6 +83,12 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
    * listener.
    */
   private LogIndex position = LogIndex.ZERO;
+
+  /**
+   * For how many rounds of {@link InternalLimits#POLL_WAIT} the next poll for some keys may wait.
+   * The number grows while those keys are idle, because each poll costs the peer some time.
+   */
+  private int rounds = 1;
 
   private boolean hasDemand;
   private long attempt;
@@ -217,7 +220,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       if (trySend(to.get())) {
         // Use the timer key RETRY for the reply timeout too, so that starting either timer cancels
         // the other.
-        timers.startSingleTimer(Timer.RETRY, new NoReply(to.get()), REPLY_TIMEOUT);
+        timers.startSingleTimer(Timer.RETRY, new NoReply(to.get()), replyTimeout());
         return this;
       }
       choice.backOff(to.get(), now, BACKOFF.delayAfterFailure(failures));
@@ -225,6 +228,11 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     startTimeout();
     timers.startSingleTimer(Timer.RETRY, BACKOFF.delayAfterFailure(failures++));
     return this;
+  }
+
+  /** Returns the longest time for which a peer lets the request wait, plus one round. */
+  private Duration replyTimeout() {
+    return InternalLimits.POLL_WAIT.multipliedBy(rounds + 1);
   }
 
   private Optional<PeerId> nextPeer(long now) {
@@ -240,12 +248,17 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       var id = groupId;
       var after = position;
       var leader = choice.leader();
+      var keys = start.keys();
+      var wait = rounds;
       return setup
           .transport()
           .<Object>ask(
               to,
-              replyTo -> new PollNotifications(id, after, leader, replyTo),
-              REPLY_TIMEOUT,
+              replyTo ->
+                  keys.equals(Keys.all())
+                      ? new PollNotifications(id, after, leader, replyTo)
+                      : new PollKeys(id, keys, after, leader, wait, replyTo),
+              replyTimeout(),
               onReply(to));
     }
     // When resuming after an index, open with an atLeast read, which a peer answers only once it
@@ -259,7 +272,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
         .<IndexedResult<Long>>ask(
             to,
             replyTo -> new ReadWithIndex<>(new OpenSubscription(), consistency, replyTo),
-            REPLY_TIMEOUT,
+            replyTimeout(),
             onReply(to));
   }
 
@@ -282,8 +295,12 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     timers.cancel(Timer.GIVE_UP);
     var result = reply.reply().getValue();
     if (result instanceof NotificationPage page) {
-      choice.served(reply.from(), page.leader());
-      onPage(page);
+      onPage(reply.from(), page);
+    } else if (result instanceof KeyPage(var page, var through)) {
+      onPage(reply.from(), page);
+      advanceTo(through);
+      var isIdle = page.notifications().isEmpty() && search.isEmpty();
+      rounds = isIdle ? Math.min(rounds + 1, PollKeys.MAX_ROUNDS) : 1;
     } else {
       onOpened((IndexedResult<?>) result);
     }
@@ -296,19 +313,28 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     listener.opened(position);
   }
 
-  private void onPage(NotificationPage page) {
+  private void onPage(PeerId from, NotificationPage page) {
+    choice.served(from, page.leader());
     var notifications = page.notifications();
     if (!notifications.isEmpty()) {
-      endSearch();
-      position = notifications.get(notifications.size() - 1).index();
+      advanceTo(notifications.getLast().index());
       hasDemand = false;
       listener.received(notifications);
-    } else if (search.filter(it -> it.reason().reason() == Reason.OTHER_GROUP).isPresent()) {
-      // This search started because a peer reported that it belongs to another group of the same
-      // name, for example one that was restored from a backup. An empty page proves that the
-      // subscriber's group still exists, so stop the search. In contrast, an empty page does not
-      // stop a search for values that a peer has discarded, because the answering peer may simply
-      // not have applied those commands yet.
+    } else if (search.filter(it -> it.reason().reason() != Reason.VALUES_DISCARDED).isPresent()) {
+      // This search started because a peer belongs to another group of the same name, for example
+      // one that was restored from a backup, or because a peer cannot select keys. An empty page
+      // proves that another peer can serve the subscriber, so stop the search. In contrast, an
+      // empty
+      // page does not stop a search for values that a peer has discarded, because the answering
+      // peer
+      // may simply not have applied those commands yet.
+      endSearch();
+    }
+  }
+
+  private void advanceTo(LogIndex index) {
+    if (index.isAfter(position)) {
+      position = index;
       endSearch();
     }
   }
@@ -325,6 +351,12 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     if (error instanceof CommandRefused refused && !isOpen()) {
       return fail(
           refused.reason() == CommandRefused.Reason.NO_SUCH_INDEX ? noSuchIndex() : refused);
+    }
+    if (error instanceof CommandRefused refused
+        && refused.reason() == CommandRefused.Reason.NOT_SERIALIZABLE
+        && !start.keys().equals(Keys.all())) {
+      choice.suspect(from, setup.nanoTime().getAsLong());
+      return onUnable(from, keysUnsupported(from, refused));
     }
     if (error instanceof NotLeader notLeader) {
       hints.record(from, notLeader);
@@ -364,6 +396,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> tryAnother(PeerId failed, Duration backoff) {
+    rounds = 1;
     startTimeout();
     choice.backOff(failed, setup.nanoTime().getAsLong(), backoff);
     return send();
@@ -393,6 +426,17 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
                 .orElse("Check that a quorum of the peers is running and reachable.")
             + " Then subscribe again"
             + (isOpen() ? " after index " + position + "." : "."));
+  }
+
+  private SubscriptionFailed keysUnsupported(PeerId peer, CommandRefused refusal) {
+    return new SubscriptionFailed(
+        Reason.UNAVAILABLE,
+        "A subscription by key needs a peer with Pekko Raft 0.5.0 or later, but peer "
+            + peer
+            + " of group "
+            + setup.group()
+            + " runs an older release. Upgrade the nodes, or subscribe without keys. Cause: "
+            + refusal.getMessage());
   }
 
   private SubscriptionFailed noSuchIndex() {

@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
@@ -39,6 +40,7 @@ import java.util.function.BiFunction;
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
  *            elapsed:8 wall-clock:8 session-time:8 count:4 timer* extension?
  *   extension := format-version:4 quarantine count:4 outvoted* count:4 failed-timer*
+ *                notifications?
  *   quarantine := 0:1 | 1:1 cause:1 equal-at:8 found-at:8 was-leader:1
  *   outvoted := peer (modified UTF-8) equal-at:8 different-at:8
  *   failed-timer := name (modified UTF-8) fired-at:8 wall-clock:8 reason (modified UTF-8)
@@ -51,7 +53,8 @@ import java.util.function.BiFunction;
  * read as if it were true.
  *
  * <p>The {@code extension} is present from format version 10 on. Until then, the layout is that of
- * release 0.4.0, so that a rollback can read the snapshot.
+ * release 0.4.0, so that a rollback can read the snapshot. The {@code notifications} ({@link
+ * NotificationFormat}) are present if {@code last-published} is not 0.
  *
  * <p>The highest bit of {@code started-at} is set if the timer's deadline is an instant on the wall
  * clock. Release 0.3.0 had no such timers, and never set that bit.
@@ -100,6 +103,9 @@ final class RuntimeStateFormat {
         out.writeLong(failure.wallMillis());
         out.writeUTF(failure.reason());
       }
+      if (state.lastPublished().isAfter(LogIndex.ZERO)) {
+        NotificationFormat.write(state.notifications(), out);
+      }
     }
   }
 
@@ -126,6 +132,7 @@ final class RuntimeStateFormat {
       timers = add.apply(timers, readTimer(in));
     }
     var formatVersion = FormatVersions.OF_0_4_0;
+    var notifications = NotificationBuffer.startingAfter(lastPublished);
     var quarantine = Optional.<StateQuarantine>empty();
     var outvoted = new ArrayList<KnownDifferences.Outvoted>();
     if (layout > SnapshotContent.VERSION_OF_0_4_0) {
@@ -155,6 +162,9 @@ final class RuntimeStateFormat {
                 new TimerFailures.Failure(
                     in.readUTF(), LogIndex.of(in.readLong()), in.readLong(), in.readUTF()));
       }
+      if (lastPublished.isAfter(LogIndex.ZERO)) {
+        notifications = NotificationFormat.read(in);
+      }
     }
     return new RuntimeState(
         stamp,
@@ -162,7 +172,7 @@ final class RuntimeStateFormat {
         timers,
         version,
         restoredAt,
-        lastPublished,
+        notifications,
         hasLegacyRules,
         formatVersion,
         new KnownDifferences(List.copyOf(outvoted), quarantine));

@@ -29,6 +29,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
@@ -66,6 +67,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientMessageFormat {
   private static final String POLL = "poll-notifications";
+  private static final String POLL_KEYS = "poll-keys";
 
   private static final Map<String, Class<?>> REQUEST_TYPES =
       Map.ofEntries(
@@ -73,6 +75,7 @@ public final class ClientMessageFormat {
           Map.entry("read", Read.class),
           Map.entry("read-with-index", ReadWithIndex.class),
           Map.entry(POLL, ClientMessage.PollNotifications.class),
+          Map.entry(POLL_KEYS, ClientMessage.PollKeys.class),
           Map.entry("open-session", ClientMessage.OpenSession.class),
           Map.entry("propose-once", ProposeOnce.class),
           Map.entry("keep-alive", ClientMessage.KeepAlive.class),
@@ -93,6 +96,7 @@ public final class ClientMessageFormat {
           Map.entry("result-with-index", ResultWithIndex.class),
           Map.entry("bytes", byte[].class),
           Map.entry("notification-page", NotificationPage.class),
+          Map.entry("key-page", KeyPage.class),
           Map.entry("session-id", SessionId.class),
           Map.entry("peer-id", PeerId.class),
           Map.entry("log-position", LogPosition.class),
@@ -157,8 +161,8 @@ public final class ClientMessageFormat {
   static boolean isPoll(byte[] request) {
     try {
       return request.length > 0
-          && request[0] == POLL.length()
-          && readTypeName(request).equals(POLL);
+          && (request[0] == POLL.length() && readTypeName(request).equals(POLL)
+              || request[0] == POLL_KEYS.length() && readTypeName(request).equals(POLL_KEYS));
     } catch (IOException e) {
       return false;
     }
@@ -239,6 +243,7 @@ public final class ClientMessageFormat {
   private static boolean hasOwnFormat(Object value) {
     return value instanceof byte[]
         || value instanceof NotificationPage
+        || value instanceof KeyPage
         || value instanceof SessionId
         || value instanceof PeerId
         || value instanceof LogPosition

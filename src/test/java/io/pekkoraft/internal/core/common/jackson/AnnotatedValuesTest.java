@@ -83,7 +83,8 @@ class AnnotatedValuesTest extends WithAnnotatedValues {
   void publishedValues() throws Exception {
     var codec = new PekkoCommandCodec(serialization);
     check(value -> {
-      var published = SerializedNotification.of(LogIndex.of(1), List.of(value), codec);
+      var published =
+          new SerializedNotification(LogIndex.of(1), List.of(codec.encodePublished(value)));
       var received = published.decode(Object.class, codec).orElseThrow();
       return () -> received.values().getFirst();
     });

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.IndexedResult;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
@@ -169,6 +170,13 @@ class EveryMessageTest {
             GroupId.of(7),
             LogIndex.ZERO,
             Optional.empty(),
+            TestInbox.<StatusReply<Object>>create().getRef()),
+        new ClientMessage.PollKeys(
+            GroupId.of(7),
+            Keys.prefix("a"),
+            LogIndex.ZERO,
+            Optional.empty(),
+            1,
             TestInbox.<StatusReply<Object>>create().getRef()),
         new SelfMessage.RenewSnapshot(),
         new SelfMessage.SnapshotBeforeStop(TestInbox.<Done>create().getRef()),

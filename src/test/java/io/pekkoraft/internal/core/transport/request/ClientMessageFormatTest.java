@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.IndexedResult;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
@@ -28,6 +29,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
+import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
@@ -90,6 +92,10 @@ class ClientMessageFormatTest {
             new OpenSubscription(), ReadConsistency.linearizable(), ignoreRef()),
         new ClientMessage.PollNotifications(
             GroupId.of(300), LogIndex.of(7), Optional.of(P2), ignoreRef()),
+        new ClientMessage.PollKeys(
+            GroupId.of(300), Keys.prefix("/a"), LogIndex.of(7), Optional.of(P2), 3, ignoreRef()),
+        new ClientMessage.PollKeys(
+            GroupId.of(300), Keys.exact("a"), LogIndex.of(7), Optional.empty(), 1, ignoreRef()),
         new ClientMessage.OpenSession(ignoreRef()),
         new ClientMessage.ProposeOnce<>(new SerialNumber(session, 5, 3), new Add(1), ignoreRef()),
         new ClientMessage.KeepAlive(session, 3, ignoreRef()),
@@ -180,6 +186,7 @@ class ClientMessageFormatTest {
                     new SerializedNotification(
                         LogIndex.of(3), List.of(Bytes.wrap(new byte[] {1}), Bytes.EMPTY))),
                 Optional.of(P2)),
+            new KeyPage(new NotificationPage(List.of(), Optional.of(P2)), LogIndex.of(4)),
             SessionId.of(9),
             P2,
             new LogPosition(Term.of(3), LogIndex.of(8)),

@@ -10,18 +10,23 @@ import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.raft.feature.notification.WaitingPolls.Waiting;
 import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
+import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
-import io.pekkoraft.protocol.ClientMessage.PollNotifications;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer.Gap;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer.Page;
+import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues.Loss;
+import io.pekkoraft.protocol.ClientMessage.Poll;
+import io.pekkoraft.protocol.ClientMessage.PollKeys;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -33,9 +38,9 @@ import org.slf4j.event.Level;
  * that the state machine has recently published. This feature is active in every role, so followers
  * serve subscribers too.
  *
- * <p>A poll that finds no new values normally waits until values are published or a timer expires
- * (long polling). The peer keeps no other state about a subscriber, so a subscriber that does not
- * poll uses no resources.
+ * <p>A poll that finds no new values normally waits until values of its keys are published or a
+ * timer expires (long polling). The peer keeps no other state about a subscriber, so a subscriber
+ * that does not poll uses no resources.
  */
 public final class NotificationPolls implements PeerFeature {
   private static final SelfMessage EXPIRE = new SelfMessage.ExpirePolls();
@@ -55,8 +60,10 @@ public final class NotificationPolls implements PeerFeature {
   private final DataLoss dataLoss;
   private final StateTrust trust;
   private final Supplier<Optional<String>> whyNotServing;
-  private final NotificationBuffer buffer;
-  private final List<PollNotifications> waiting = new ArrayList<>();
+  private final WaitingPolls waiting = new WaitingPolls();
+
+  /** How often the timer {@link #EXPIRE} has fired. */
+  private long round;
 
   /**
    * The current leader as far as this peer knows, which may be this peer itself. Empty if no leader
@@ -66,7 +73,7 @@ public final class NotificationPolls implements PeerFeature {
 
   /**
    * The buffer's {@code lastPublished} index at the time when the waiting polls were last checked
-   * for new values.
+   * for new values. No poll that still waits has a value up to this index.
    */
   private LogIndex announced = LogIndex.ZERO;
 
@@ -74,7 +81,7 @@ public final class NotificationPolls implements PeerFeature {
    * The most recent lost notification that this feature has noticed. {@link #lastLossNanos} is the
    * time at which the loss was noticed.
    */
-  private Optional<NotificationBuffer.Loss> lastLoss = Optional.empty();
+  private Optional<Loss> lastLoss = Optional.empty();
 
   private long lastLossNanos;
   private long lossLoggedNanos;
@@ -99,14 +106,17 @@ public final class NotificationPolls implements PeerFeature {
     this.context = context;
     this.state = state;
     this.applier = applier;
-    this.buffer = applier.notifications();
-    buffer.limitTo(context.settings().notifications().bufferBytes());
+    applier.limitNotificationsTo(context.settings().notifications().bufferBytes());
+  }
+
+  private NotificationBuffer buffer() {
+    return applier.runtime().notifications();
   }
 
   @Override
   public void addHandlers(Handlers handlers) {
-    handlers.add(PollNotifications.class, this::onPoll);
-    handlers.add(SelfMessage.ExpirePolls.class, timer -> expire());
+    handlers.add(Poll.class, poll -> serve(poll, poll.after(), round + poll.rounds()));
+    handlers.add(SelfMessage.ExpirePolls.class, timer -> nextRound());
   }
 
   /**
@@ -122,27 +132,36 @@ public final class NotificationPolls implements PeerFeature {
     return state.groupId();
   }
 
-  private void onPoll(PollNotifications poll) {
+  /** Answers a poll that has no values up to {@code position}, or lets the poll wait. */
+  private void serve(Poll poll, LogIndex position, long lastRound) {
     if (isOfOtherLog(poll)) {
       refuse(poll, otherGroup());
-    } else if (trust.mayAnswer() && buffer.lastPublished().isAfter(poll.after())) {
-      answer(poll);
+      return;
+    }
+    var next = buffer().read(poll.keys(), position);
+    var end = position.max(buffer().lastPublished());
+    if (trust.mayAnswer() && !next.equals(new Page(List.of(), end))) {
+      answer(poll, next);
     } else if (!canApply()) {
       redirect(poll);
     } else if (otherLeader().isPresent() && !leader.equals(poll.leader())) {
       // Reply with an empty page (a list without notifications) that names the leader, so that the
       // subscriber can move to the leader, which normally has the next values first.
-      answer(poll);
+      answer(poll, next);
     } else if (waiting.size() >= 2L * maxSubscribers()) {
       // Allow twice as many polls as the limit in open(), because open() may admit more subscribers
       // than that limit. That method counts only the waiting polls, and misses the subscribers that
       // are between two polls.
       refuse(poll, new Overloaded(tooManySubscribers()));
     } else {
-      waiting.add(poll);
-      if (!context.timers().isTimerActive(EXPIRE)) {
-        context.timers().startSingleTimer(EXPIRE, EXPIRE, InternalLimits.POLL_WAIT);
-      }
+      waiting.add(new Waiting(poll, end, lastRound));
+      startTimer();
+    }
+  }
+
+  private void startTimer() {
+    if (waiting.size() > 0 && !context.timers().isTimerActive(EXPIRE)) {
+      context.timers().startSingleTimer(EXPIRE, EXPIRE, InternalLimits.POLL_WAIT);
     }
   }
 
@@ -156,7 +175,7 @@ public final class NotificationPolls implements PeerFeature {
    * below that starting point identifies such a subscriber. Index 0 is an exception, because it
    * precedes the entries of every log.
    */
-  private boolean isOfOtherLog(PollNotifications poll) {
+  private boolean isOfOtherLog(Poll poll) {
     var after = poll.after();
     return !poll.groupId().equals(state.groupId())
         || applier.runtime().restoredAt().isAfter(after) && !after.equals(LogIndex.ZERO);
@@ -169,27 +188,36 @@ public final class NotificationPolls implements PeerFeature {
         && trust.mayAnswer();
   }
 
-  /** Answers the waiting polls if new values have been published. */
+  /** Answers the waiting polls for which new values have been published. */
   @Override
   public void onStateChanged() {
-    var lastPublished = buffer.lastPublished();
-    if (lastPublished.isAfter(announced)) {
-      announced = lastPublished;
-      reportNewLoss();
-      takeWaiting().forEach(this::onPoll);
+    var checked = announced;
+    announced = buffer().lastPublished();
+    if (!announced.equals(checked)) {
+      buffer().lastLoss().filter(it -> !lastLoss.equals(Optional.of(it))).ifPresent(this::report);
+      for (var woken : takeConcernedAfter(checked)) {
+        serve(woken.poll(), woken.position().max(checked), woken.lastRound());
+      }
     }
   }
 
-  private void reportNewLoss() {
-    if (buffer.lastLoss().equals(lastLoss)) {
-      return;
+  private List<Waiting> takeConcernedAfter(LogIndex checked) {
+    if (waiting.size() == 0) {
+      return List.of();
+    } else if (!trust.mayAnswer() || checked.isAfter(announced)) {
+      // The state is in doubt, or a repair has replaced it.
+      return waiting.takeAll();
     }
+    return buffer().allAfter(checked).map(waiting::takeConcerned).orElseGet(waiting::takeAll);
+  }
+
+  private void report(Loss loss) {
     lastLossNanos = context.nanoTime();
     if (lastLoss.isEmpty() || lastLossNanos - lossLoggedNanos >= LOSS_LOG_INTERVAL.toNanos()) {
       lossLoggedNanos = lastLossNanos;
-      context.peerEventLog().log(Level.WARN, "{}", lossText(buffer.lastLoss().orElseThrow()));
+      context.peerEventLog().log(Level.WARN, "{}", lossText(loss));
     }
-    lastLoss = buffer.lastLoss();
+    lastLoss = Optional.of(loss);
   }
 
   /**
@@ -202,7 +230,7 @@ public final class NotificationPolls implements PeerFeature {
         .map(loss -> Problem.of(Problem.Kind.NOTIFICATION_LOST, lossText(loss)));
   }
 
-  private static String lossText(NotificationBuffer.Loss loss) {
+  private static String lossText(Loss loss) {
     return "can't notify its subscribers. " + loss.description();
   }
 
@@ -214,43 +242,59 @@ public final class NotificationPolls implements PeerFeature {
   public void onRoleChanged(Optional<PeerId> known) {
     if (!known.equals(leader)) {
       leader = known;
-      expire();
+      expire(waiting.takeAll());
     }
   }
 
+  private void nextRound() {
+    round++;
+    expire(isServing() ? waiting.takeDue(round) : waiting.takeAll());
+    startTimer();
+  }
+
+  private boolean isServing() {
+    return leader.isPresent() && canApply();
+  }
+
   /**
-   * Completes all waiting polls. Each subscriber normally receives a page without notifications,
-   * which confirms that it is still in contact with the group. If this peer has no known leader,
-   * and may therefore be partitioned from the group, or if it cannot apply entries, it replies with
-   * {@code NotLeader} instead, so that the subscribers try another peer.
+   * Completes polls that have waited. Each subscriber normally receives a page without
+   * notifications, which confirms that it is still in contact with the group. If this peer has no
+   * known leader, and may therefore be partitioned from the group, or if it cannot apply entries,
+   * it replies with {@code NotLeader} instead, so that the subscribers try another peer.
    */
-  private void expire() {
-    takeWaiting().forEach(leader.isPresent() && canApply() ? this::answer : this::redirect);
+  private void expire(List<Waiting> polls) {
+    for (var expired : polls) {
+      var poll = expired.poll();
+      if (isServing()) {
+        answer(poll, buffer().read(poll.keys(), expired.position().max(announced)));
+      } else {
+        redirect(poll);
+      }
+    }
   }
 
   /** Rejects the waiting polls with {@code NotLeader}. Called when the peer stops. */
   public void abandon() {
-    takeWaiting().forEach(poll -> refuse(poll, new NotLeader(Optional.empty())));
+    waiting.takeAll().forEach(it -> refuse(it.poll(), new NotLeader(Optional.empty())));
   }
 
-  private List<PollNotifications> takeWaiting() {
-    var polls = List.copyOf(waiting);
-    waiting.clear();
-    return polls;
-  }
-
-  private void answer(PollNotifications poll) {
-    if (buffer.isCompleteAfter(poll.after())) {
-      var notifications = buffer.after(poll.after());
-      context.metrics().notified(notifications.size());
-      poll.replyTo().tell(StatusReply.success(new NotificationPage(notifications, leader)));
-    } else {
-      context.metrics().subscriberTooLate();
-      refuse(poll, valuesDiscarded(poll));
+  private void answer(Poll poll, NotificationBuffer.Result next) {
+    switch (next) {
+      case Page(var notifications, var through) -> {
+        context.metrics().notified(notifications.size());
+        var page = new NotificationPage(notifications, leader);
+        poll.replyTo()
+            .tell(
+                StatusReply.success(poll instanceof PollKeys ? new KeyPage(page, through) : page));
+      }
+      case Gap(var loss) -> {
+        context.metrics().subscriberTooLate();
+        refuse(poll, valuesDiscarded(poll, loss));
+      }
     }
   }
 
-  private void redirect(PollNotifications poll) {
+  private void redirect(Poll poll) {
     var error =
         whyNotServing
             .get()
@@ -263,7 +307,7 @@ public final class NotificationPolls implements PeerFeature {
     return leader.filter(id -> !id.equals(state.id()));
   }
 
-  private static void refuse(PollNotifications poll, RaftException reason) {
+  private static void refuse(Poll poll, RaftException reason) {
     poll.replyTo().tell(StatusReply.error(reason));
   }
 
@@ -282,8 +326,7 @@ public final class NotificationPolls implements PeerFeature {
         + " consumers, for example with a BroadcastHub.";
   }
 
-  private SubscriptionFailed valuesDiscarded(PollNotifications poll) {
-    var loss = buffer.lastLoss().filter(it -> it.index().isAfter(poll.after()));
+  private SubscriptionFailed valuesDiscarded(Poll poll, Optional<Loss> loss) {
     if (loss.isPresent()) {
       return new SubscriptionFailed(
           Reason.VALUES_DISCARDED,
@@ -300,8 +343,8 @@ public final class NotificationPolls implements PeerFeature {
             + " no longer has all values that it has published after index "
             + poll.after()
             + ": the subscriber is further behind than pekko-raft.notifications.buffer-size allows,"
-            + " or the peers have restarted. Read the state with readWithIndex, and subscribe after"
-            + " the index that it returns.");
+            + " or the peers have restarted before an upgrade was finalized. Read the state with"
+            + " readWithIndex, and subscribe after the index that it returns.");
   }
 
   private SubscriptionFailed otherGroup() {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
@@ -21,7 +22,6 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerFailures;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -74,20 +74,8 @@ public final class Applier<State> {
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
-  private final NotificationBuffer notifications = new NotificationBuffer();
+  private volatile long maxNotificationBytes;
   private final DecodedCommands decoded = new DecodedCommands();
-
-  /**
-   * The values published by the entry that is being applied. They are added to {@link
-   * #notifications} only after the entry has been applied successfully.
-   */
-  private Optional<SerializedNotification> publishing = Optional.empty();
-
-  /**
-   * Set instead of {@link #publishing} if the values published by the entry that is being applied
-   * cannot be sent to subscribers.
-   */
-  private Optional<NotificationBuffer.Loss> losing = Optional.empty();
 
   /**
    * True if the command handler may already have changed the state for the entry that is being
@@ -277,8 +265,9 @@ public final class Applier<State> {
     return decoded;
   }
 
-  public NotificationBuffer notifications() {
-    return notifications;
+  /** Sets the capacity of the {@link NotificationBuffer}, which is 0 at first. Thread-safe. */
+  public void limitNotificationsTo(long maxBytes) {
+    maxNotificationBytes = maxBytes;
   }
 
   /**
@@ -305,7 +294,6 @@ public final class Applier<State> {
     lastApplied = snapshot.position().index();
     lastChanged = lastApplied;
     lastAppliedTerm = snapshot.position().term();
-    notifications.restore(runtime.lastPublished());
     failedEntry = Optional.empty();
   }
 
@@ -357,8 +345,6 @@ public final class Applier<State> {
       var stateBefore = state;
       var runtimeBefore = runtime;
       mayHaveChanged = false;
-      publishing = Optional.empty();
-      losing = Optional.empty();
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
@@ -370,8 +356,6 @@ public final class Applier<State> {
       }
       lastApplied = index;
       lastAppliedTerm = entry.term();
-      publishing.ifPresent(notifications::add);
-      losing.ifPresent(notifications::lose);
       if (runtime.version() > runtimeBefore.version()
           || runtimeBefore.hasLegacyRules() && !runtime.hasLegacyRules()) {
         rulesChangedAt = index;
@@ -485,18 +469,18 @@ public final class Applier<State> {
     }
     mayHaveChanged = effect.newState().isPresent();
     try {
-      var values = serializePublished(index, effect.published());
+      var values = serializePublished(index, effect);
       var changes = effect.timers();
       if (!changes.isEmpty()) {
         var timerChanges = new TimerChanges(codecOfRules(), canUndo);
         runtime = runtime.withTimers(timerChanges.apply(changes, index, runtime));
       }
-      if (values.isPresent() || losing.isPresent()) {
-        publishing = values;
-        runtime = runtime.withLastPublished(index);
+      if (values.isPresent()) {
+        runtime =
+            runtime.withNotifications(
+                runtime.notifications().with(values.get(), maxNotificationBytes));
       }
     } catch (CommandFailed refusal) {
-      losing = Optional.empty();
       return new Outcome(null, refusal);
     }
     state = effect.newState().orElse(state);
@@ -504,28 +488,24 @@ public final class Applier<State> {
   }
 
   /**
-   * Serializes the values that a command's effect publishes. Returns empty if there are no values,
-   * or if they cannot be sent to subscribers, in which case the loss is recorded in {@link
-   * #losing}. Under the current rules, such a loss does not prevent the command from taking effect,
-   * so that its outcome does not depend on the serializers.
+   * Serializes the values that a command's effect publishes. Returns empty if there are no values.
+   * Under the current rules, values that cannot be sent to subscribers do not prevent the command
+   * from taking effect, so that its outcome does not depend on the serializers.
    *
    * @throws CommandFailed if the values cannot be sent, the legacy rules apply, and the command can
    *     still be undone, for example because the state is immutable. Release 0.3.0 rejected such a
    *     command
    */
-  private Optional<SerializedNotification> serializePublished(LogIndex index, List<Object> values) {
-    if (values.isEmpty()) {
+  private Optional<PublishedValues> serializePublished(LogIndex index, Effect<?, ?> effect) {
+    if (effect.published().isEmpty()) {
       return Optional.empty();
     }
-    try {
-      return Optional.of(SerializedNotification.of(index, values, codecOfRules()));
-    } catch (SerializedNotification.UndeliverableException e) {
-      if (runtime.hasLegacyRules() && canUndo.getAsBoolean()) {
-        throw EffectRefusal.because(e.getMessage());
-      }
-      losing = Optional.of(new NotificationBuffer.Loss(index, e.getMessage()));
-      return Optional.empty();
+    var values = PublishedValues.of(index, effect, codecOfRules());
+    var loss = values.lossFor(Keys.all());
+    if (loss.isPresent() && runtime.hasLegacyRules() && canUndo.getAsBoolean()) {
+      throw EffectRefusal.because(loss.get().problem());
     }
+    return Optional.of(values);
   }
 
   /**

@@ -1,13 +1,15 @@
 package io.pekkoraft.internal.core.raft.rules.apply;
 
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.internal.core.common.util.Bytes;
-import java.nio.ByteBuffer;
+import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues.Loss;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import scala.collection.SeqOps;
+import scala.collection.immutable.Vector;
+import scala.collection.immutable.Vector$;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Holds the values that recently applied commands have published, ordered by log index, so that
@@ -15,92 +17,107 @@ import java.util.Optional;
  * <em>notification</em>. When the buffer is full, the oldest notifications are discarded even if a
  * subscriber still needs them, so a slow subscriber cannot slow down the group.
  *
- * <p>To decide whether a subscriber has missed a notification, the buffer tracks the index of the
- * last notification that it does not hold. Knowing only the index at which the buffer starts would
- * not be enough. For example, the command at index 40 publishes a value, the next 60 commands
- * publish nothing, and the peer restarts from a snapshot at index 100. The buffer is then empty,
- * but a subscriber that has received index 40 has missed nothing. For this reason, a snapshot
- * stores {@link #lastPublished}.
+ * <p>The buffer is immutable, and is a part of the {@link RuntimeState}. Snapshots therefore carry
+ * it across restarts and to other peers.
+ *
+ * <p>To decide whether a subscriber has missed a notification, the buffer remembers the keys of the
+ * values that it has discarded, as {@link KeyRange}s. For example, a subscriber of {@code /config}
+ * at index 40 can continue although the values of {@code /pods} up to index 9000 are gone.
  */
 public final class NotificationBuffer {
-  private static final Comparator<Packed> BY_INDEX = Comparator.comparingLong(Packed::index);
+  public static final NotificationBuffer EMPTY = startingAfter(LogIndex.ZERO);
 
   /**
-   * The buffered notifications, in log order. The elements before {@link #first} have been
-   * discarded and are null.
+   * The number of keys after which {@link #read} ends a page, so that a subscriber that is far
+   * behind does not occupy the peer's thread for long.
    */
-  private final List<Packed> buffered = new ArrayList<>();
+  static final int MAX_KEYS_PER_READ = 16_384;
 
-  private int first;
-  private long bytes;
-  private long maxBytes;
+  /** Merging is costly, so the ranges are merged only when there are this many. */
+  private static final int MAX_RANGES = 4 * KeyRange.MAX_MERGED;
 
-  /**
-   * The index of the last command that published values which are not in the buffer, or 0 if there
-   * is no such command.
-   */
-  private LogIndex lastDiscarded = LogIndex.ZERO;
-
-  private Optional<Loss> lastLoss = Optional.empty();
+  private final LogIndex start;
+  private final Vector<KeyRange> discarded;
+  private final LogIndex lastDiscarded;
+  private final Vector<PublishedValues> buffered;
+  private final long bytes;
+  private final Optional<Loss> lastLoss;
 
   /**
-   * Describes a command that took effect, but whose published values cannot be sent to subscribers.
+   * What a subscriber receives next.
    *
-   * @param problem the cause and the remedy, worded to follow "because" in a message
+   * @param through the index up to which {@code notifications} has all values of the subscriber
    */
-  public record Loss(LogIndex index, String problem) {
-    public String description() {
-      return "The command at index "
-          + index
-          + " took effect, but its notification is lost, because "
-          + problem;
-    }
-  }
+  public record Page(List<SerializedNotification> notifications, LogIndex through)
+      implements Result {}
 
   /**
-   * Records that the values published by the most recently applied command cannot be sent to
-   * subscribers. This also discards all earlier notifications, so that no subscriber can read past
-   * the loss without noticing it.
+   * The subscriber's next values are missing.
+   *
+   * @param loss the cause, or empty if the values were discarded
    */
-  void lose(Loss loss) {
-    discardThrough(loss.index());
-    lastLoss = Optional.of(loss);
+  public record Gap(Optional<Loss> loss) implements Result {}
+
+  public sealed interface Result {}
+
+  private NotificationBuffer(
+      LogIndex start,
+      Vector<KeyRange> discarded,
+      LogIndex lastDiscarded,
+      Vector<PublishedValues> buffered,
+      long bytes,
+      Optional<Loss> lastLoss) {
+    this.start = start;
+    this.discarded = discarded;
+    this.lastDiscarded = lastDiscarded;
+    this.buffered = buffered;
+    this.bytes = bytes;
+    this.lastLoss = lastLoss;
   }
 
-  /**
-   * Returns the last command that took effect although this peer could not serialize its published
-   * values or found them too large, or empty if this buffer has recorded no such command.
-   */
+  /** Returns a buffer that knows only the index of the last command that published values. */
+  public static NotificationBuffer startingAfter(LogIndex lastPublished) {
+    return of(lastPublished, List.of(), List.of());
+  }
+
+  /** Recreates a buffer from its {@link #start}, {@link #discarded} and {@link #buffered}. */
+  public static NotificationBuffer of(
+      LogIndex start, List<KeyRange> discarded, List<PublishedValues> buffered) {
+    return new NotificationBuffer(
+        start,
+        vectorOf(discarded),
+        discarded.stream().map(KeyRange::index).reduce(start, LogIndex::max),
+        vectorOf(buffered),
+        buffered.stream().mapToLong(PublishedValues::size).sum(),
+        Optional.empty());
+  }
+
+  private static <T> Vector<T> vectorOf(List<T> list) {
+    return Vector$.MODULE$.from(CollectionConverters.asScala(list));
+  }
+
+  @SuppressWarnings("unchecked") // Java finds Vector.appended ambiguous, but not SeqOps.appended.
+  private static <T> Vector<T> append(Vector<T> vector, T element) {
+    SeqOps<T, ?, ?> ops = vector;
+    return (Vector<T>) ops.appended(element);
+  }
+
+  /** Returns the index up to which the buffer knows neither the values nor their keys. */
+  public LogIndex start() {
+    return start;
+  }
+
+  public List<KeyRange> discarded() {
+    return CollectionConverters.asJava(discarded);
+  }
+
+  public List<PublishedValues> buffered() {
+    return CollectionConverters.asJava(buffered);
+  }
+
+  /** Returns the last loss among the values that were added since the buffer was recreated. */
   public Optional<Loss> lastLoss() {
     return lastLoss;
-  }
-
-  /**
-   * Sets the capacity of the buffer, in bytes, as a limit on the sum of {@link
-   * SerializedNotification#size}. The initial capacity is 0. The newest notification is kept even
-   * if it exceeds the capacity.
-   */
-  public void limitTo(long maxBytes) {
-    this.maxBytes = maxBytes;
-  }
-
-  /**
-   * Adds the values published by the most recently applied command, and discards the oldest
-   * notifications if the buffer exceeds its capacity.
-   */
-  void add(SerializedNotification published) {
-
-    buffered.add(Packed.of(published));
-    bytes += published.size();
-    while (bytes > maxBytes && first < buffered.size() - 1) {
-      var oldest = buffered.set(first++, null);
-      bytes -= oldest.size();
-      lastDiscarded = LogIndex.of(oldest.index());
-    }
-    if (first > buffered.size() / 2) {
-      buffered.subList(0, first).clear();
-      first = 0;
-    }
   }
 
   /**
@@ -108,89 +125,132 @@ public final class NotificationBuffer {
    * command.
    */
   public LogIndex lastPublished() {
-    return buffered.isEmpty()
-        ? lastDiscarded
-        : LogIndex.of(buffered.get(buffered.size() - 1).index());
+    return buffered.isEmpty() ? lastDiscarded : buffered.last().index();
   }
 
   /**
-   * Updates the buffer after the peer has loaded a snapshot. If the snapshot includes a command
-   * that published values after this buffer's {@link #lastPublished} index, the buffer lacks that
-   * notification. All buffered notifications are then discarded. Otherwise, the buffer is
-   * unchanged.
-   *
-   * @param lastPublished the value of {@link #lastPublished} that is stored in the snapshot
+   * Adds the values published by the most recently applied command, and discards the oldest
+   * notifications beyond {@code maxBytes}. The newest notification is kept even if it is larger.
    */
-  void restore(LogIndex lastPublished) {
-    if (lastPublished.isAfter(lastPublished())) {
-      discardThrough(lastPublished);
+  NotificationBuffer with(PublishedValues published, long maxBytes) {
+    var kept = append(buffered, published);
+    var size = bytes + published.size();
+    var ranges = discarded;
+    var last = lastDiscarded;
+    while (size > maxBytes && kept.length() > 1) {
+      var oldest = kept.head();
+      kept = kept.tail();
+      size -= oldest.size();
+      ranges = withKeysOf(oldest, ranges);
+      last = oldest.index();
     }
+    return new NotificationBuffer(
+        start,
+        ranges,
+        last,
+        kept,
+        size,
+        published.loss().isPresent() ? published.loss() : lastLoss);
   }
 
-  private void discardThrough(LogIndex index) {
-    buffered.clear();
-    first = 0;
-    bytes = 0;
-    lastDiscarded = index;
+  private static Vector<KeyRange> withKeysOf(PublishedValues values, Vector<KeyRange> known) {
+    var ranges = known;
+    for (var key : values.keys()) {
+      ranges = withRange(KeyRange.of(key, values.index()), ranges);
+    }
+    for (var range : values.loss().map(Loss::keys).orElse(List.of())) {
+      ranges = withRange(range, ranges);
+    }
+    return ranges.length() < MAX_RANGES
+        ? ranges
+        : vectorOf(KeyRange.merge(CollectionConverters.asJava(ranges)));
+  }
+
+  private static Vector<KeyRange> withRange(KeyRange range, Vector<KeyRange> known) {
+    var repeatsLast =
+        !known.isEmpty()
+            && known.last().first().equals(range.first())
+            && known.last().last().equals(range.last());
+    return append(repeatsLast ? known.dropRight(1) : known, range);
   }
 
   /**
-   * Returns true if the buffer holds the published values of all applied commands after {@code
-   * index}, so that a subscriber at that index has missed nothing.
+   * Returns the notifications after {@code index}, or empty if some of them have been discarded.
    */
-  public boolean isCompleteAfter(LogIndex index) {
-    return index.isAtLeast(lastDiscarded);
+  public Optional<List<PublishedValues>> allAfter(LogIndex index) {
+    return index.isAtLeast(lastDiscarded) ? Optional.of(bufferedAfter(index)) : Optional.empty();
+  }
+
+  private List<PublishedValues> bufferedAfter(LogIndex index) {
+    var low = 0;
+    var high = buffered.length();
+    while (low < high) {
+      var middle = (low + high) >>> 1;
+      if (buffered.apply(middle).index().isAfter(index)) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return CollectionConverters.asJava(buffered.drop(low));
   }
 
   /**
-   * Returns the next buffered notifications after {@code index}, in log order, up to a total size
-   * of {@link SerializedNotification#MAX_BYTES}.
+   * Returns the next values of {@code keys} after the index {@code after}, in log order, up to a
+   * total size of {@link SerializedNotification#MAX_BYTES}. A page ends before a loss, which the
+   * next read reports.
    */
-  public List<SerializedNotification> after(LogIndex index) {
+  public Result read(Keys keys, LogIndex after) {
+    if (hasDiscarded(keys, after)) {
+      return new Gap(Optional.empty());
+    }
     var page = new ArrayList<SerializedNotification>();
+    var through = after.max(lastDiscarded);
     var size = 0L;
-    var kept = buffered.subList(first, buffered.size());
-    var found = Collections.binarySearch(kept, new Packed(index.value(), 0, new byte[0]), BY_INDEX);
-    for (var packed : kept.subList(found >= 0 ? found + 1 : -found - 1, kept.size())) {
-      size += packed.size();
-      if (size > SerializedNotification.MAX_BYTES) {
+    var examined = 0;
+    for (var published : bufferedAfter(after)) {
+      if (published.concerns(keys)) {
+        var loss = published.lossFor(keys);
+        if (loss.isPresent()) {
+          return page.isEmpty() ? new Gap(loss) : new Page(page, through);
+        }
+        var selected = published.select(keys);
+        size += selected.size();
+        if (size > SerializedNotification.MAX_BYTES) {
+          break;
+        }
+        page.add(selected);
+      }
+      through = published.index();
+      examined += Math.max(1, published.keys().size());
+      if (examined >= MAX_KEYS_PER_READ) {
         break;
       }
-      page.add(packed.unpack());
     }
-    return page;
+    return new Page(page, through);
   }
 
-  /**
-   * A compact form of a {@link SerializedNotification}, which needs only two heap objects, however
-   * many values it contains. The number of objects matters because buffered notifications outlive
-   * the young generation, so the garbage collector copies each of their objects several times.
-   *
-   * @param size the {@link SerializedNotification#size} of the notification, in bytes
-   * @param values the serialized values, each preceded by its length in four bytes
-   */
-  private record Packed(long index, long size, byte[] values) {
-    static Packed of(SerializedNotification published) {
-      var length = 0;
-      for (var value : published.values()) {
-        length += Integer.BYTES + value.size();
-      }
-      var out = ByteBuffer.allocate(length);
-      for (var value : published.values()) {
-        value.copyTo(out.putInt(value.size()));
-      }
-      return new Packed(published.index().value(), published.size(), out.array());
-    }
+  private boolean hasDiscarded(Keys keys, LogIndex after) {
+    return start.isAfter(after)
+        || lastDiscarded.isAfter(after)
+            && discarded().stream().anyMatch(it -> it.index().isAfter(after) && it.overlaps(keys));
+  }
 
-    SerializedNotification unpack() {
-      var unpacked = new ArrayList<Bytes>();
-      var in = ByteBuffer.wrap(values);
-      while (in.hasRemaining()) {
-        var length = in.getInt();
-        unpacked.add(new Bytes(values, in.position(), length));
-        in.position(in.position() + length);
-      }
-      return new SerializedNotification(LogIndex.of(index), unpacked);
-    }
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof NotificationBuffer that
+        && start.equals(that.start)
+        && discarded.equals(that.discarded)
+        && buffered.equals(that.buffered);
+  }
+
+  @Override
+  public int hashCode() {
+    return lastPublished().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return buffered.length() + " notifications through index " + lastPublished();
   }
 }

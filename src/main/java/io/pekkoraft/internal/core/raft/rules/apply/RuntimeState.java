@@ -22,14 +22,13 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  * @param restoredAt normally the index at which the group last started over, for example after a
  *     restore from a backup or a recovery from a lost quorum, or 0 if it never has (see {@link
  *     CommandContext#restoredAt()})
- * @param lastPublished the index of the last command that published values to subscribers, or 0 if
- *     there is no such command
+ * @param notifications the latest values that commands have published to subscribers. How many a
+ *     peer keeps depends on its settings
  * @param hasLegacyRules true if the next commands were appended to the log by a leader that ran
  *     release 0.3.0 of this library, and must therefore be applied by the rules of that release
  * @param formatVersion the group's {@linkplain FormatVersions format version}, which only a {@code
  *     FORMAT} entry raises. The peers store and send nothing that requires a newer version
- * @param differences the findings about states that differ. This is the only component that may
- *     differ between peers
+ * @param differences the findings about states that differ. They may differ between peers
  */
 public record RuntimeState(
     EntryTimestamp stamp,
@@ -37,7 +36,7 @@ public record RuntimeState(
     TimerTable timers,
     int version,
     LogIndex restoredAt,
-    LogIndex lastPublished,
+    NotificationBuffer notifications,
     boolean hasLegacyRules,
     int formatVersion,
     KnownDifferences differences) {
@@ -48,7 +47,7 @@ public record RuntimeState(
           TimerTable.EMPTY,
           1,
           LogIndex.ZERO,
-          LogIndex.ZERO,
+          NotificationBuffer.EMPTY,
           false,
           FormatVersions.OF_0_4_0,
           KnownDifferences.NONE);
@@ -68,7 +67,7 @@ public record RuntimeState(
         timers,
         version,
         restoredAt,
-        lastPublished,
+        notifications,
         hasLegacyRules,
         formatVersion,
         differences);
@@ -81,7 +80,7 @@ public record RuntimeState(
         changed,
         version,
         restoredAt,
-        lastPublished,
+        notifications,
         hasLegacyRules,
         formatVersion,
         differences);
@@ -94,12 +93,13 @@ public record RuntimeState(
         timers,
         raised,
         restoredAt,
-        lastPublished,
+        notifications,
         hasLegacyRules,
         formatVersion,
         differences);
   }
 
+  /** Also drops the published values, because their indexes belong to the former log. */
   public RuntimeState withRestoredAt(LogIndex index) {
     return new RuntimeState(
         stamp,
@@ -107,20 +107,25 @@ public record RuntimeState(
         timers,
         version,
         index,
-        lastPublished,
+        NotificationBuffer.startingAfter(lastPublished()),
         hasLegacyRules,
         formatVersion,
         differences);
   }
 
-  RuntimeState withLastPublished(LogIndex index) {
+  /** Returns the index of the last command that published values, or 0 if there is none. */
+  public LogIndex lastPublished() {
+    return notifications.lastPublished();
+  }
+
+  public RuntimeState withNotifications(NotificationBuffer changed) {
     return new RuntimeState(
         stamp,
         sessionMillis,
         timers,
         version,
         restoredAt,
-        index,
+        changed,
         hasLegacyRules,
         formatVersion,
         differences);
@@ -133,7 +138,7 @@ public record RuntimeState(
         timers,
         version,
         restoredAt,
-        lastPublished,
+        notifications,
         inEffect,
         formatVersion,
         differences);
@@ -146,7 +151,7 @@ public record RuntimeState(
         timers,
         version,
         restoredAt,
-        lastPublished,
+        notifications,
         hasLegacyRules,
         raised,
         differences);
@@ -159,7 +164,7 @@ public record RuntimeState(
         timers,
         version,
         restoredAt,
-        lastPublished,
+        notifications,
         hasLegacyRules,
         formatVersion,
         changed);

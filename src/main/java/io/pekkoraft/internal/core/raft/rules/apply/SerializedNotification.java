@@ -5,13 +5,12 @@ import io.pekkoraft.Notification;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The serialized values that one command has published to subscribers. Peers keep these values in a
- * {@link NotificationBuffer} and send them in this form to subscribers, which call {@link #decode}.
+ * The serialized values that one subscriber has selected from the {@link PublishedValues} of one
+ * command. Peers send them in this form to the subscriber, which calls {@link #decode}.
  *
  * @param index the log index of the command
  * @param values the serialized values, in the order in which the command published them
@@ -27,56 +26,7 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
    * The number of bytes that {@link #size} adds for each value, so that a limit on the size also
    * limits the number of values.
    */
-  private static final int OVERHEAD_BYTES = 64;
-
-  /**
-   * Thrown if the values that a command has published cannot be sent to subscribers. The
-   * exception's message is worded to follow "because" in a longer message.
-   */
-  public static final class UndeliverableException extends RuntimeException {
-    private UndeliverableException(String problem) {
-      super(problem);
-    }
-  }
-
-  /**
-   * Serializes the values that a command publishes. Every peer does this when it applies the
-   * command, because a subscriber may request the values from that peer later.
-   *
-   * @throws UndeliverableException if a value cannot be serialized unchanged and the other peers
-   *     are expected to fail in the same way, or if the values exceed {@link #MAX_BYTES}
-   * @throws CannotApplyException if a value cannot be serialized for a reason that may be specific
-   *     to this process, such as too little memory
-   */
-  public static SerializedNotification of(LogIndex index, List<Object> values, CommandCodec codec) {
-    var published =
-        new SerializedNotification(index, values.stream().map(it -> encode(it, codec)).toList());
-    if (published.size() > MAX_BYTES) {
-      throw new UndeliverableException(
-          "its published values have "
-              + published.size()
-              + " bytes, and the limit is "
-              + MAX_BYTES
-              + ". Publish fewer or smaller values.");
-    }
-    return published;
-  }
-
-  private static Bytes encode(Object value, CommandCodec codec) {
-    try {
-      return codec.encodePublished(value);
-    } catch (ApplicationFailure e) {
-      if (e.getCause() instanceof CommandCodec.ChangedValueException changed) {
-        throw new UndeliverableException("a published " + changed.getMessage());
-      }
-      var problem = "a published " + value.getClass().getName() + " can't be serialized";
-      if (!e.isDeterministic()) {
-        throw new CannotApplyException("On this peer, " + problem + ": " + e.getMessage(), e);
-      }
-      throw new UndeliverableException(
-          problem + ". " + EffectRefusal.adviceFor(value) + ". Cause: " + e.getMessage());
-    }
-  }
+  static final int OVERHEAD_BYTES = 64;
 
   /** Returns the total size of the values in bytes, including a fixed overhead for each value. */
   public long size() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandFailed;
@@ -43,12 +44,22 @@ class PublishingTest {
   private final class Peer {
     final RaftLog log = new RaftLog(LogPosition.ORIGIN, new EntryList());
     final Applier<String> applier;
-    final NotificationBuffer buffer;
 
     Peer(boolean changesStateInPlace) {
       applier = new Applier<>(new Machine(), codec, state -> changesStateInPlace);
-      buffer = applier.notifications();
-      buffer.limitTo(1 << 20);
+      applier.limitNotificationsTo(1 << 20);
+    }
+
+    NotificationBuffer buffer() {
+      return applier.runtime().notifications();
+    }
+
+    NotificationBuffer.Result read(long after) {
+      return buffer().read(Keys.all(), LogIndex.of(after));
+    }
+
+    boolean isCompleteAfter(long index) {
+      return read(index) instanceof NotificationBuffer.Page;
     }
 
     Optional<Outcome> apply(LogEntry entry) {
@@ -63,8 +74,8 @@ class PublishingTest {
     }
 
     List<String> values() {
-      return buffer.after(LogIndex.ZERO).stream()
-          .flatMap(published -> published.decode(String.class, codec).stream())
+      return buffer().buffered().stream()
+          .flatMap(published -> published.select(Keys.all()).decode(String.class, codec).stream())
           .flatMap(notification -> notification.values().stream())
           .toList();
     }
@@ -145,12 +156,12 @@ class PublishingTest {
     assertThat(peer.applier.machineState()).isEqualTo("timer and invalid value");
     assertThat(peer.applier.runtime().timers().size()).isEqualTo(1);
     assertThat(peer.applier.runtime().lastPublished()).isEqualTo(LogIndex.of(1));
-    assertThat(peer.buffer.isCompleteAfter(LogIndex.ZERO)).isFalse();
-    assertThat(peer.buffer.lastLoss().orElseThrow().problem()).contains("java.lang.Object");
+    assertThat(peer.isCompleteAfter(0)).isFalse();
+    assertThat(peer.buffer().lastLoss().orElseThrow().problem()).contains("java.lang.Object");
 
     assertThat(peer.apply("x".repeat(SerializedNotification.MAX_BYTES)).orElseThrow().failure())
         .isNull();
-    assertThat(peer.buffer.lastLoss().orElseThrow().problem()).contains("the limit is 524288");
+    assertThat(peer.buffer().lastLoss().orElseThrow().problem()).contains("the limit is 524288");
   }
 
   @Test
@@ -167,23 +178,23 @@ class PublishingTest {
     var mutable = new Peer(true);
     mutable.apply(new LogEntry(TERM, LogEntry.Kind.LEGACY_NO_OP, Bytes.EMPTY));
     assertThat(mutable.apply("invalid value").orElseThrow().failure()).isNull();
-    assertThat(mutable.buffer.isCompleteAfter(LogIndex.ZERO)).isFalse();
-    assertThat(mutable.buffer.isCompleteAfter(LogIndex.of(2))).isTrue();
+    assertThat(mutable.isCompleteAfter(0)).isFalse();
+    assertThat(mutable.isCompleteAfter(2)).isTrue();
   }
 
   @Test
   @DisplayName("a full buffer discards its oldest values, and knows the last index that it lacks")
   void full() {
-    peer.buffer.limitTo(2 * (64 + "=a".length()));
+    peer.applier.limitNotificationsTo(2 * (64 + "=a".length()));
     List.of("a", "silent", "b", "c").forEach(peer::apply);
 
     assertThat(peer.values()).containsExactly("b", "c");
-    assertThat(peer.buffer.isCompleteAfter(LogIndex.ZERO)).isFalse();
-    assertThat(peer.buffer.isCompleteAfter(LogIndex.of(1))).isTrue();
+    assertThat(peer.isCompleteAfter(0)).isFalse();
+    assertThat(peer.isCompleteAfter(1)).isTrue();
   }
 
   @Test
-  @DisplayName("a snapshot makes a gap only if a command that the peer passes over has values")
+  @DisplayName("a snapshot brings the values of the commands that the peer passes over")
   void snapshot() {
     var follower = new Peer(false);
     follower.apply("a");
@@ -194,8 +205,8 @@ class PublishingTest {
 
     List.of("b", "silent").forEach(peer::apply);
     follower.applier.restore(peer.applier.captureState(UnaryOperator.identity()));
-    assertThat(follower.buffer.isCompleteAfter(LogIndex.of(2))).isFalse();
-    assertThat(follower.buffer.isCompleteAfter(LogIndex.of(3))).isTrue();
+    assertThat(follower.values()).containsExactly("a", "b");
+    assertThat(follower.isCompleteAfter(0)).isTrue();
   }
 
   @Test
@@ -204,8 +215,8 @@ class PublishingTest {
     var large = "x".repeat(SerializedNotification.MAX_BYTES - 64 - "=".length());
     List.of(large, "a").forEach(peer::apply);
 
-    assertThat(peer.buffer.after(LogIndex.ZERO)).hasSize(1);
-    assertThat(peer.buffer.after(LogIndex.of(1))).hasSize(1);
+    assertThat(((NotificationBuffer.Page) peer.read(0)).notifications()).hasSize(1);
+    assertThat(((NotificationBuffer.Page) peer.read(1)).notifications()).hasSize(1);
   }
 
   @Test

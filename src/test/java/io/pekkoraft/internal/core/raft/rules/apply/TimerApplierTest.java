@@ -268,7 +268,7 @@ class TimerApplierTest {
         .hasMessageContainingAll("had no effect", message);
     assertThat(applier.machineState()).isEqualTo(before.machineState());
     assertThat(applier.runtime()).isEqualTo(before.runtime());
-    assertThat(applier.notifications().after(LogIndex.ZERO)).isEmpty();
+    assertThat(applier.runtime().notifications().buffered()).isEmpty();
   }
 
   @Test

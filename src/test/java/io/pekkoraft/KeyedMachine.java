@@ -1,0 +1,48 @@
+package io.pekkoraft;
+
+import java.util.List;
+
+/** A state machine for tests that publishes a value for each key of a write, and counts writes. */
+public final class KeyedMachine extends StateMachine<KeyedMachine.Writes> {
+  public record Writes(long count) implements CborSerializable {}
+
+  /**
+   * Publishes a {@link Changed} for each key. The value of a key that ends in {@code !} has no
+   * serializer, and that of a key that ends in {@code +} is too large.
+   */
+  public record Write(int id, List<String> keys) implements Command<Long>, CborSerializable {
+    public static Write of(String... keys) {
+      return new Write(0, List.of(keys));
+    }
+  }
+
+  public record Changed(String key, String value) implements CborSerializable {}
+
+  private record Unserializable() {}
+
+  @Override
+  public Writes emptyState() {
+    return new Writes(0);
+  }
+
+  @Override
+  public CommandHandler<Writes> commandHandler() {
+    return newCommandHandlerBuilder().onCommand(Write.class, this::onWrite).build();
+  }
+
+  private Effect<Long, Writes> onWrite(Writes before, Write write) {
+    var effect = Effect().persist(new Writes(before.count() + 1));
+    for (var key : write.keys()) {
+      var value = key.endsWith("+") ? "x".repeat(600_000) : "v" + write.id();
+      effect =
+          effect.thenPublish(
+              key, key.endsWith("!") ? new Unserializable() : new Changed(key, value));
+    }
+    return effect.thenReply(before.count() + 1);
+  }
+
+  @Override
+  public QueryHandler<Writes> queryHandler() {
+    return (writes, query) -> writes.count();
+  }
+}
