@@ -18,6 +18,15 @@ public final class ExtensionKey<T extends Extension> extends ExtensionId<T> {
 
   @Override
   public T createExtension(ActorSystem<?> system) {
-    return creator.apply(system);
+    // Pekko would remember a failure that the caller's interrupt causes, and rethrow it to all
+    // later callers.
+    var wasInterrupted = Thread.interrupted();
+    try {
+      return creator.apply(system);
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 }

@@ -58,13 +58,31 @@ public final class WalExtension implements Extension {
    */
   private static final long MAINTENANCE_PAUSE_MILLIS = 200;
 
+  private final ExtendedActorSystem system;
   private final LoggingAdapter log;
-  private final ReopeningWal wal;
-  private final RuntimeException openFailure;
-  private final long lastLoss;
+
+  /** Null until the WAL has been opened. */
+  private volatile ReopeningWal wal;
+
+  /** The failure of the last attempt to open the WAL. It counts only while {@link #wal} is null. */
+  private volatile RuntimeException openFailure;
+
+  private volatile long lastLoss;
 
   private WalExtension(ExtendedActorSystem system) {
-    log = Logging.getLogger(system, WalExtension.class);
+    this.system = system;
+    this.log = Logging.getLogger(system, WalExtension.class);
+  }
+
+  /**
+   * Opens the WAL unless it is open. A failed attempt is repeated, because its cause may have been
+   * an interrupt, a full disk or another process. Corruption is final, and finding it again would
+   * read the whole log.
+   */
+  private synchronized void tryOpen() {
+    if (wal != null || openFailure instanceof WalException.Damaged) {
+      return;
+    }
     Config config = DataDirectory.settingsOf(Adapter.toTyped(system));
     var executors =
         new WalExecutors(
@@ -78,8 +96,6 @@ public final class WalExtension implements Extension {
             writerThread(system),
             system.dispatchers().lookup("pekko-raft.blocking-dispatcher"));
     ReopeningWal openedWal = null;
-    RuntimeException failureToOpen = null;
-    long loss = 0;
     try {
       DurableStorage.require(Adapter.toTyped(system));
       WalSettings settings = WalSettings.of(config);
@@ -98,23 +114,21 @@ public final class WalExtension implements Extension {
                       settings.directory(),
                       error.getMessage()));
       openedWal = reopeningWal;
-      loss = reopeningWal.ifOpen().orElseThrow().lastLoss();
+      lastLoss = reopeningWal.ifOpen().orElseThrow().lastLoss();
       metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
       metrics.queuedWrites(() -> reopeningWal.queued().writes());
       metrics.queuedBytes(() -> reopeningWal.queued().bytes());
       system.registerOnTermination(openedWal::close);
       startMaintenance(system, openedWal);
+      wal = openedWal;
     } catch (RuntimeException e) {
       if (openedWal != null) {
         // The WAL is open, but a later step has failed. For example, registerOnTermination throws
         // if the actor system has already terminated.
         openedWal.close();
       }
-      failureToOpen = e;
+      openFailure = e;
     }
-    this.wal = openedWal;
-    this.openFailure = failureToOpen;
-    this.lastLoss = loss;
   }
 
   /**
@@ -163,7 +177,7 @@ public final class WalExtension implements Extension {
 
   /**
    * Opens the WAL now instead of at its first use, so that the caller can fail at startup if the
-   * WAL is unusable.
+   * WAL is unusable. After a failure, the next call tries again.
    *
    * @throws WalException.NotOpened if the directory cannot be used
    * @throws WalException.Damaged if the WAL finds that acknowledged writes cannot be recovered. If
@@ -173,7 +187,10 @@ public final class WalExtension implements Extension {
    */
   public static void open(ClassicActorSystemProvider system) {
     var extension = ID.get(system);
-    if (extension.openFailure != null) {
+    if (extension.wal == null) {
+      extension.tryOpen();
+    }
+    if (extension.wal == null) {
       throw extension.openFailure;
     }
   }
@@ -300,15 +317,17 @@ public final class WalExtension implements Extension {
       return Optional.empty();
     }
     var extension = ID.get(system);
-    return Optional.ofNullable(extension.openFailure)
-        .or(() -> extension.wal.problem())
-        .map(Throwable::getMessage);
+    var wal = extension.wal;
+    return wal == null
+        ? Optional.ofNullable(extension.openFailure).map(Throwable::getMessage)
+        : wal.problem().map(Throwable::getMessage);
   }
 
   /** Returns the extension, and logs an error if its WAL could not be opened. */
   static WalExtension get(ActorSystem system) {
     var extension = ID.get(system);
-    if (extension.openFailure != null) {
+    extension.tryOpen();
+    if (extension.wal == null) {
       extension.log.error(
           extension.openFailure,
           "The journal of actor system {} can't be opened, so all its reads and writes fail."
@@ -325,7 +344,7 @@ public final class WalExtension implements Extension {
    */
   <T> CompletableFuture<T> start(Function<Wal, CompletableFuture<T>> operation) {
     try {
-      return openFailure == null ? wal.use(operation) : CompletableFuture.failedFuture(openFailure);
+      return wal != null ? wal.use(operation) : CompletableFuture.failedFuture(openFailure);
     } catch (Exception e) {
       // Catch checked exceptions too, because Scala code can throw them without declaring them.
       return CompletableFuture.failedFuture(e);
