@@ -2,9 +2,13 @@ package io.pekkoraft.testkit;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
 
 /**
  * Removes two sources of nondeterminism in the JDK, which would otherwise prevent a simulated run
@@ -13,6 +17,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>The first source is {@code ThreadLocalRandom}, from which Pekko draws the uids of actors. The
  * second is the default pool of {@code CompletableFuture}, which would run callbacks on threads
  * outside the simulation. This class changes both through {@code sun.misc.Unsafe}.
+ *
+ * <p>The pool is replaced for the life of the JVM, because the JIT compiler treats its field as a
+ * constant. Outside simulated nodes, the replacement therefore acts as the common pool does.
  */
 final class DeterministicJdk {
   private static final Object UNSAFE = unsafe();
@@ -31,6 +38,19 @@ final class DeterministicJdk {
     // is set below.
     ThreadLocalRandom.current();
     callUnsafe("putLong", Thread.currentThread(), SEED_OFFSET, seed);
+  }
+
+  /**
+   * Runs {@code body}, and then restores the current thread's {@code ThreadLocalRandom}. Later
+   * tests on the thread would otherwise draw the same numbers, such as ports, in every run.
+   */
+  static <T> T restoringThreadLocalRandom(Supplier<T> body) {
+    var next = ThreadLocalRandom.current().nextLong();
+    try {
+      return body.get();
+    } finally {
+      seedThreadLocalRandom(next);
+    }
   }
 
   /**
@@ -74,6 +94,34 @@ final class DeterministicJdk {
         node.execute(task);
       }
     }
+
+    @Override
+    public ForkJoinTask<?> submit(Runnable task) {
+      return original.submit(task);
+    }
+
+    @Override
+    public <T> ForkJoinTask<T> submit(Runnable task, T result) {
+      return original.submit(task, result);
+    }
+
+    @Override
+    public <T> ForkJoinTask<T> submit(Callable<T> task) {
+      return original.submit(task);
+    }
+
+    // Like the common pool, this pool cannot be shut down, which would fail all later timeouts.
+
+    @Override
+    public void shutdown() {}
+
+    @Override
+    public List<Runnable> shutdownNow() {
+      return List.of();
+    }
+
+    @Override
+    public void close() {}
   }
 
   static Field field(Class<?> type, String name) {

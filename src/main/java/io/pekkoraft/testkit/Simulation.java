@@ -258,7 +258,8 @@ public final class Simulation {
   }
 
   private Run run(Consumer<Cluster> test, Trace trace) {
-    return Watchdog.runSteps(seed, trace::steps, () -> runOnNewCluster(test, trace));
+    return DeterministicJdk.restoringThreadLocalRandom(
+        () -> Watchdog.runSteps(seed, trace::steps, () -> runOnNewCluster(test, trace)));
   }
 
   private Run runOnNewCluster(Consumer<Cluster> test, Trace trace) {
