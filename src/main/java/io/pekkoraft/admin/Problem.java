@@ -295,6 +295,8 @@ public record Problem(
      * and delete all data. Such a node starts only with {@code pekko-raft.trusted-network = on}.
      */
     NO_MUTUAL_TLS(Severity.NOTICE),
+    /** A TLS certificate of a node, or of its authority, expires within a week or has expired. */
+    CERTIFICATE_EXPIRING(Severity.WARNING),
     /**
      * The wall clock of a node is wrong, or the node's time is uncertain because it has jumped or
      * no majority of the nodes confirms it.

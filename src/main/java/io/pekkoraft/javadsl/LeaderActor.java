@@ -7,10 +7,10 @@ import io.pekkoraft.internal.core.common.util.NameRule;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LeaderActorSupervisor;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.pekko.Done;
@@ -18,6 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Props;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The registration of an application actor that runs on this node while a local peer is the leader
@@ -29,15 +30,31 @@ public final class LeaderActor {
   private static final ExtensionKey<Names> NAMES = new ExtensionKey<>(system -> new Names());
 
   private final CompletableFuture<Done> stopped = new CompletableFuture<>();
-  private final ActorRef<LeaderActorSupervisor.Message> supervisor;
+  private final CompletableFuture<ActorRef<LeaderActorSupervisor.Message>> supervisor =
+      new CompletableFuture<>();
+  private volatile boolean isStopping;
 
   /**
-   * The names that are currently registered in one actor system, each in the form {@code
+   * The latest registration for each name in one actor system. A name has the form {@code
    * group/name}.
    */
   private static final class Names implements Extension {
-    private final Set<String> taken = ConcurrentHashMap.newKeySet();
+    private final ConcurrentMap<String, LeaderActor> taken = new ConcurrentHashMap<>();
     private final AtomicLong lastNumber = new AtomicLong();
+
+    /** Registers {@code next}, and returns the previous registration if it is still stopping. */
+    private synchronized @Nullable LeaderActor take(String key, LeaderActor next) {
+      var previous = taken.get(key);
+      if (previous != null && !previous.isStopping) {
+        throw new IllegalStateException(
+            "This actor system already has an actor registered with spawnWhileLeader under the name"
+                + " "
+                + key
+                + ". Stop its LeaderActor first, or choose another name.");
+      }
+      taken.put(key, next);
+      return previous;
+    }
   }
 
   LeaderActor(
@@ -49,28 +66,34 @@ public final class LeaderActor {
     var system = peers.system();
     var names = NAMES.apply(system);
     var key = peers.group() + "/" + name;
-    if (!names.taken.add(key)) {
-      throw new IllegalStateException(
-          "This actor system already has an actor registered with spawnWhileLeader under the name "
-              + key
-              + ". Stop its LeaderActor first, or choose another name.");
-    }
+    var previous = names.take(key, this);
     Runnable whenStopped =
         () -> {
-          names.taken.remove(key);
+          names.taken.remove(key, this);
           stopped.completeAsync(Done::done, RaftDispatchers.clients(system));
         };
-    this.supervisor =
-        system.systemActorOf(
-            LeaderActorSupervisor.create(
-                new LeaderActorSupervisor.Spec(
-                    peers.group(),
-                    name,
-                    behavior,
-                    settings.limits().restartBackoff(),
-                    whenStopped)),
-            "raft-leader-actor-" + names.lastNumber.incrementAndGet(),
-            Props.empty());
+    var spec =
+        new LeaderActorSupervisor.Spec(
+            peers.group(), name, behavior, settings.limits().restartBackoff(), whenStopped);
+    Runnable start =
+        () ->
+            supervisor.complete(
+                system.systemActorOf(
+                    LeaderActorSupervisor.create(spec),
+                    "raft-leader-actor-" + names.lastNumber.incrementAndGet(),
+                    Props.empty()));
+    if (previous == null) {
+      start.run();
+    } else {
+      // A restarted actor registers the name again and cannot wait, but instances must not overlap.
+      previous.stopped.whenComplete((_, _) -> start.run()).exceptionally(_ -> notStarted());
+    }
+  }
+
+  /** Called if the supervisor cannot be spawned, because the actor system is terminating. */
+  private Done notStarted() {
+    stopped.complete(Done.done());
+    return Done.done();
   }
 
   /**
@@ -78,12 +101,15 @@ public final class LeaderActor {
    * peer remains the leader, so no other node starts the actor in its place. This method may be
    * called more than once.
    *
-   * @return a future that completes when the actor has terminated. The actor's name can then be
-   *     registered again
+   * <p>The name can be registered again at once. The new actor starts after this one has
+   * terminated.
+   *
+   * @return a future that completes when the actor has terminated
    */
   public CompletionStage<Done> stop() {
+    isStopping = true;
     if (!stopped.isDone()) {
-      supervisor.tell(LeaderActorSupervisor.Message.STOP);
+      supervisor.thenAccept(actor -> actor.tell(LeaderActorSupervisor.Message.STOP));
     }
     return whenStopped();
   }

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.CatchUpWait;
+import io.pekkoraft.internal.core.group.CertificateExpiry;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupPeers;
@@ -240,6 +241,7 @@ public final class RaftAdmin {
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
     return ExplanationCollector.of(
             peers.system(), peers.group(), peers(), settings.client().timeout())
+        .thenCompose(CertificateExpiry.get(peers.system())::addTo)
         .thenApply(all -> {
           var byPeer = new TreeMap<PeerId, Explanation>();
           all.forEach(explanation -> byPeer.put(explanation.peer(), explanation));
@@ -530,8 +532,8 @@ public final class RaftAdmin {
         ChangeRefused.Reason.NO_SUCH_PEER,
         "The peers of group "
             + peers.group()
-            + " were stopped by RaftGroup.stop or with the actor system. Spawn the group again to"
-            + " start them.");
+            + " were stopped by RaftGroup.stop or with the actor system or the actor that spawned"
+            + " them. Spawn the group again to start them.");
   }
 
   private RaftException.OutcomeUnknown guardianTimedOut() {
@@ -549,11 +551,15 @@ public final class RaftAdmin {
    */
   synchronized CompletionStage<Done> stop() {
     if (stopped == null || stopped.toCompletableFuture().isCompletedExceptionally()) {
-      RaftNode.find(peers.system())
-          .ifPresent(node -> ownPeers.forEach(peer -> node.stopAnnouncing(name(), peer)));
+      stopAnnouncing();
       stopped = guardian.map(this::stopAll).orElse(CompletableFuture.completedStage(Done.done()));
     }
     return stopped;
+  }
+
+  void stopAnnouncing() {
+    RaftNode.find(peers.system())
+        .ifPresent(node -> ownPeers.forEach(peer -> node.stopAnnouncing(name(), peer)));
   }
 
   private CompletionStage<Done> stopAll(ActorRef<GroupGuardian.Message> guardianRef) {

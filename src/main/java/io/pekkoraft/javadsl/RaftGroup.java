@@ -15,7 +15,6 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.GroupDeletion;
 import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupNames;
@@ -52,6 +51,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Source;
@@ -88,6 +88,9 @@ public final class RaftGroup {
    */
   private final Set<LeaderActor> leaderActors;
 
+  /** The nodes that the application has listed for the peers. Empty if it has listed none. */
+  private final Map<PeerId, Address> listedNodes;
+
   /**
    * Creates a handle for any factory method except {@link #placed}.
    *
@@ -118,14 +121,20 @@ public final class RaftGroup {
     this.hasDirectCallbacks = false;
     this.subscriptions = SubscriptionRegistry.get(peers.system());
     this.leaderActors = ConcurrentHashMap.newKeySet();
+    this.listedNodes = Map.of();
   }
 
-  private RaftGroup(RaftGroup group, boolean hasDirectCallbacks) {
+  private RaftGroup(RaftGroup group, boolean hasDirectCallbacks, Map<PeerId, Address> nodes) {
+    this.listedNodes = Map.copyOf(nodes);
     this.router = group.router;
     this.admin = group.admin;
     this.hasDirectCallbacks = hasDirectCallbacks;
     this.subscriptions = group.subscriptions;
     this.leaderActors = group.leaderActors;
+  }
+
+  private RaftGroup withNodes(Map<PeerId, Address> nodes) {
+    return new RaftGroup(this, hasDirectCallbacks, nodes);
   }
 
   private static GroupPeers groupPeers(ActorSystem<?> system, String name, Set<PeerId> peers) {
@@ -167,10 +176,49 @@ public final class RaftGroup {
       Set<PeerId> peers,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
+    return spawnAll(GroupParent.of(system), name, peers, machine, settings);
+  }
+
+  /**
+   * Spawns all peers of a group like {@link #spawn(ActorSystem, String, Set, Supplier)}, but tied
+   * to the actor that calls this method. Like the actor's other children, the peers stop when the
+   * actor stops or restarts, so the actor's setup can spawn them again. The actors of {@link
+   * #spawnWhileLeader} stop with them. Unlike {@link #stop}, this does not transfer leadership.
+   */
+  public static RaftGroup spawn(
+      ActorContext<?> context,
+      String name,
+      Set<PeerId> peers,
+      Supplier<? extends StateMachine<?>> machine) {
+    var parent = GroupParent.of(context);
+    return spawnAll(parent, name, peers, machine, RaftSettings.create(parent.system()));
+  }
+
+  /**
+   * Spawns all peers of a group like {@link #spawn(ActorContext, String, Set, Supplier)}, but with
+   * the given settings.
+   */
+  public static RaftGroup spawn(
+      ActorContext<?> context,
+      String name,
+      Set<PeerId> peers,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    return spawnAll(GroupParent.of(context), name, peers, machine, settings);
+  }
+
+  private static RaftGroup spawnAll(
+      GroupParent parent,
+      String name,
+      Set<PeerId> peers,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    var system = parent.system();
     requireArguments(system, name, machine, settings);
     var founders = Configuration.of(peers);
     requireCanSpawn(system, name, founders.peers(), machine, settings);
-    return spawn(groupPeers(system, name, peers), founders.peers(), founders, machine, settings);
+    return spawn(
+        parent, groupPeers(system, name, peers), founders.peers(), founders, machine, settings);
   }
 
   /**
@@ -200,6 +248,31 @@ public final class RaftGroup {
       Map<PeerId, Address> nodes,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
+    return spawnFounder(GroupParent.of(system), name, self, nodes, machine, settings);
+  }
+
+  /**
+   * Spawns one peer like {@link #spawn(ActorSystem, String, PeerId, Map, Supplier, RaftSettings)},
+   * but {@linkplain #spawn(ActorContext, String, Set, Supplier) tied to the calling actor}.
+   */
+  public static RaftGroup spawn(
+      ActorContext<?> context,
+      String name,
+      PeerId self,
+      Map<PeerId, Address> nodes,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    return spawnFounder(GroupParent.of(context), name, self, nodes, machine, settings);
+  }
+
+  private static RaftGroup spawnFounder(
+      GroupParent parent,
+      String name,
+      PeerId self,
+      Map<PeerId, Address> nodes,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    var system = parent.system();
     requireArguments(system, name, machine, settings);
     requireNonNull(self, "self must not be null");
     requireNonNull(nodes, "nodes must not be null");
@@ -207,6 +280,7 @@ public final class RaftGroup {
     registerNodes(system, name, self, nodes, machine, settings);
     var group =
         spawn(
+            parent,
             groupPeers(system, name, nodes.keySet()),
             PeerId.sorted(Set.of(self)),
             founders,
@@ -217,7 +291,7 @@ public final class RaftGroup {
       // one.
       RaftNode.get(system).announce(name, self);
     }
-    return group;
+    return group.withNodes(nodes);
   }
 
   /**
@@ -243,19 +317,45 @@ public final class RaftGroup {
       Map<PeerId, Address> nodes,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
+    return spawnJoining(GroupParent.of(system), name, self, nodes, machine, settings);
+  }
+
+  /**
+   * Spawns one peer like {@link #join(ActorSystem, String, PeerId, Map, Supplier, RaftSettings)},
+   * but {@linkplain #spawn(ActorContext, String, Set, Supplier) tied to the calling actor}.
+   */
+  public static RaftGroup join(
+      ActorContext<?> context,
+      String name,
+      PeerId self,
+      Map<PeerId, Address> nodes,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    return spawnJoining(GroupParent.of(context), name, self, nodes, machine, settings);
+  }
+
+  private static RaftGroup spawnJoining(
+      GroupParent parent,
+      String name,
+      PeerId self,
+      Map<PeerId, Address> nodes,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    var system = parent.system();
     requireArguments(system, name, machine, settings);
     requireNonNull(self, "self must not be null");
     requireNonNull(nodes, "nodes must not be null");
     registerNodes(system, name, self, nodes, machine, settings);
     var group =
         spawn(
+            parent,
             groupPeers(system, name, nodes.keySet()),
             PeerId.sorted(Set.of(self)),
             Configuration.NONE,
             machine,
             settings);
     RaftNode.get(system).announce(name, self);
-    return group;
+    return group.withNodes(nodes);
   }
 
   private static void requireArguments(
@@ -328,6 +428,7 @@ public final class RaftGroup {
    *     ownPeers} join an existing group
    */
   private static RaftGroup spawn(
+      GroupParent parent,
       GroupPeers peers,
       SortedSet<PeerId> ownPeers,
       Configuration founders,
@@ -342,14 +443,27 @@ public final class RaftGroup {
     if (!founders.equals(Configuration.NONE)) {
       PeerStorage.requireNoRenamedPeers(system, name, ownPeers, settings.values());
     }
+    var stopped = new CompletableFuture<Done>();
     var guardian =
-        system.systemActorOf(
-            GroupGuardian.create(name, ownPeers, founders, machine, settings.values()),
+        parent.spawn(
+            GroupGuardian.create(
+                name,
+                ownPeers,
+                founders,
+                machine,
+                settings.values(),
+                () -> stopped.complete(Done.done())),
             // Append a number to make the name unique, because the name of a stopped actor cannot
             // be reused immediately.
-            "raft-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
-            RaftDispatchers.PEERS);
-    return new RaftGroup(peers, ownPeers, settings, Optional.of(guardian));
+            "raft-" + name + "-" + ACTOR_COUNTER.incrementAndGet());
+    var group = new RaftGroup(peers, ownPeers, settings, Optional.of(guardian));
+    if (parent.actor().isPresent()) {
+      stopped.thenRun(() -> {
+        group.admin.stopAnnouncing();
+        group.leaderActors.forEach(LeaderActor::stop);
+      });
+    }
+    return group;
   }
 
   /**
@@ -399,7 +513,7 @@ public final class RaftGroup {
     var group = of(system, name, nodes.keySet(), settings);
     GroupNames.get(system).takeForPlainGroup(name);
     PeerRegistry.get(system).useNodes(name, nodes);
-    return group;
+    return group.withNodes(nodes);
   }
 
   /**
@@ -445,7 +559,7 @@ public final class RaftGroup {
    * blocks could therefore stall peers.
    */
   public RaftGroup withDirectCallbacks() {
-    return new RaftGroup(this, true);
+    return new RaftGroup(this, true, listedNodes);
   }
 
   private <R> CompletionStage<R> ask(
@@ -675,7 +789,9 @@ public final class RaftGroup {
    * <p>If the group runs on several nodes, call this method on each node. The remaining voters keep
    * the group running for as long as they are a majority. A new group with the same founding
    * members forms when all of them have deleted the old group, which they may do in any order. The
-   * new group never receives any data of the old group.
+   * new group never receives any data of the old group. This node also forgets the addresses of the
+   * group's peers, so a client of the remaining peers needs a new handle from {@link
+   * #of(ActorSystem, String, Map, RaftSettings)}.
    *
    * <p>After a failure or a crash, call this method again. The group cannot be spawned on this node
    * while its deletion is unfinished.
@@ -691,7 +807,7 @@ public final class RaftGroup {
    *     ClusterRaft} runs
    */
   public CompletionStage<Done> delete() {
-    var deletion = new GroupDeletion(admin.groupPeers(), admin.settings());
+    var deletion = new GroupDeletion(admin.groupPeers(), listedNodes, admin.settings());
     return stop().thenCompose(stopped -> deletion.run());
   }
 }

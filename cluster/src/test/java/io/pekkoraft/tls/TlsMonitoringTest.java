@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TlsMonitoringTest {
   @Test
   @DisplayName(
-      "the expiry of the certificate is a metric, and a notice names each node with an open port")
+      "the expiry of the certificate is a metric and a warning, and a notice names open ports")
   void reportsExpiryAndOpenPorts(@TempDir Path directory) throws Exception {
     var certificates = Certificates.in(directory, "--days", "3", "--node", "n1=127.0.0.1");
     var settings =
@@ -60,6 +60,18 @@ class TlsMonitoringTest {
       assertThat(
               Duration.between(Instant.now(), Instant.ofEpochSecond(expiryAt(endpoint))).toHours())
           .isEqualTo(71);
+
+      awaitUntil(() ->
+          await(ClusterMonitor.get(nodes.system("p1")).status())
+              .problems(Problem.Kind.CERTIFICATE_EXPIRING)
+              .stream()
+              .map(Problem::nodes)
+              .toList()
+              .equals(List.of(List.of("p1"), List.of("p2"))));
+      var admin = RaftGroup.of(nodes.system("p2"), "sum", PeerId.setOf("p1", "p2")).admin();
+      awaitUntil(() ->
+          await(admin.explain()).get(PeerId.of("p2")).problems().stream()
+              .anyMatch(it -> it.kind() == Problem.Kind.CERTIFICATE_EXPIRING));
 
       traffic.pretendOpenPorts();
       awaitUntil(() ->

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -45,6 +47,7 @@ public final class GroupDeletion {
   private final ActorSystem<?> system;
   private final String group;
   private final Set<PeerId> namedPeers;
+  private final Map<PeerId, Address> listedNodes;
   private final PeerSettings settings;
   private final DeletionMarker marker;
   private final Executor blocking;
@@ -52,14 +55,17 @@ public final class GroupDeletion {
   /**
    * Prepares the deletion of the group to which {@code peers} belong.
    *
+   * @param listedNodes the nodes that the application has named for the peers, if any. This node no
+   *     longer knows them if the deletion is repeated after it has succeeded
    * @throws IllegalArgumentException if the group's name is invalid or reserved, or is known in
    *     this actor system to belong to a group that {@code ClusterRaft} manages
    */
-  public GroupDeletion(GroupPeers peers, PeerSettings settings) {
+  public GroupDeletion(GroupPeers peers, Map<PeerId, Address> listedNodes, PeerSettings settings) {
     PeerFactory.requireDeletable(peers.system(), peers.group());
     this.system = peers.system();
     this.group = peers.group();
     this.namedPeers = peers.named();
+    this.listedNodes = listedNodes;
     this.settings = settings;
     this.marker = DeletionMarker.of(group, settings);
     this.blocking = RaftDispatchers.blocking(system);
@@ -106,7 +112,10 @@ public final class GroupDeletion {
   }
 
   private boolean isElsewhere(PeerId peer, RaftNode node) {
-    return node.nodeOf(group, peer).filter(it -> !it.equals(node.address())).isPresent();
+    return node.nodeOf(group, peer)
+        .or(() -> Optional.ofNullable(listedNodes.get(peer)))
+        .filter(it -> !it.equals(node.address()))
+        .isPresent();
   }
 
   private CompletionStage<Done> delete(Set<PeerId> peers) {
@@ -173,6 +182,9 @@ public final class GroupDeletion {
     if (PeerStorage.usesEmbeddedJournal(settings)) {
       WalExtension.freeSpace(system);
     }
+    // Without its address, a repeated deletion would take a later member for a local peer.
+    RaftNode.find(system).ifPresent(node -> namedPeers.removeIf(peer -> isElsewhere(peer, node)));
+    DeletedGroups.forget(system, group);
     return Done.done();
   }
 

@@ -44,6 +44,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private final Configuration founders;
   private final Supplier<? extends StateMachine<?>> machineFactory;
   private final PeerSettings settings;
+  private final Runnable whenStopped;
   private final ExpectedPeers expectedPeers;
   private final Map<ActorRef<?>, PeerId> running = new HashMap<>();
 
@@ -80,13 +81,15 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       SortedSet<PeerId> localPeers,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machineFactory,
-      PeerSettings settings) {
+      PeerSettings settings,
+      Runnable whenStopped) {
     super(context);
     this.timers = timers;
     this.group = group;
     this.founders = founders;
     this.machineFactory = machineFactory;
     this.settings = settings;
+    this.whenStopped = whenStopped;
     this.expectedPeers = ExpectedPeers.get(context.getSystem());
     localPeers.forEach(this::spawn);
   }
@@ -104,10 +107,31 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       Configuration founders,
       Supplier<? extends StateMachine<?>> machineFactory,
       PeerSettings settings) {
+    return create(group, localPeers, founders, machineFactory, settings, () -> {});
+  }
+
+  /**
+   * Returns the behavior of a guardian that runs {@code whenStopped} after its peers have stopped,
+   * and before its parent learns of its termination.
+   */
+  public static Behavior<Message> create(
+      String group,
+      SortedSet<PeerId> localPeers,
+      Configuration founders,
+      Supplier<? extends StateMachine<?>> machineFactory,
+      PeerSettings settings,
+      Runnable whenStopped) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers ->
             new GroupGuardian(
-                context, timers, group, localPeers, founders, machineFactory, settings)));
+                context,
+                timers,
+                group,
+                localPeers,
+                founders,
+                machineFactory,
+                settings,
+                whenStopped)));
   }
 
   @Override
@@ -126,6 +150,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   private Behavior<Message> onPostStop() {
     restarts.keySet().forEach(peer -> expectedPeers.remove(new PeerKey(group, peer)));
+    whenStopped.run();
     return this;
   }
 

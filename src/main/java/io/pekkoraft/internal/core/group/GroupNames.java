@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
+import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -75,6 +76,15 @@ public final class GroupNames implements Extension {
 
   public boolean isOfMachineGroup(String name) {
     return owners.get(name) == Owner.PLACEMENT;
+  }
+
+  /** Returns the names that are reserved for machine groups. */
+  public List<String> ofMachineGroups() {
+    return owners.keySet().stream().filter(this::isOfMachineGroup).toList();
+  }
+
+  void release(String name) {
+    owners.remove(name);
   }
 
   private boolean hasData(String name) {

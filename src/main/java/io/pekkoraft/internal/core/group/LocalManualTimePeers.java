@@ -51,6 +51,10 @@ final class LocalManualTimePeers implements ManualTimePeers {
         : Optional.empty();
   }
 
+  static void forget(ActorSystem<?> system, String group) {
+    LEADERS.apply(system).peers().removeIf(peer -> peer.group().equals(group));
+  }
+
   /**
    * Records whether this peer leads. Called on the peer's thread for each event that the peer
    * publishes.

@@ -43,6 +43,12 @@ public final class MetricsExtension implements Extension {
     return MessageListeners.get(system).observeMetrics(group, peer, metrics);
   }
 
+  static void removeMetrics(ActorSystem<?> system, String group, PeerId peer) {
+    if (system.hasExtension(ID)) {
+      ID.apply(system).factory.remove(system, group, peer);
+    }
+  }
+
   static RaftMetrics.EntityType ofEntityType(ActorSystem<?> system, String type) {
     return ID.apply(system).factory.ofEntityType(system, type);
   }

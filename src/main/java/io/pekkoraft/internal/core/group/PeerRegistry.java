@@ -513,7 +513,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
             + peerKey.group()
             + " is already running as "
             + other.path()
-            + ". Stop it first: two instances would write to the same journal.");
+            + ". Stop it first: two instances would write to the same journal. If an actor spawns"
+            + " the group, pass its ActorContext to RaftGroup.spawn or join instead of the"
+            + " ActorSystem, so that the group stops when the actor stops or restarts.");
   }
 
   /**

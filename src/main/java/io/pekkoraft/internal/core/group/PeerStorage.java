@@ -324,6 +324,7 @@ public final class PeerStorage {
     return CompletableFuture.runAsync(
             () -> {
               SnapshotDirectories.get(system).unregister(group, peer);
+              MetricsExtension.removeMetrics(system, group, peer);
               simulated.ifPresentOrElse(
                   runtime -> runtime.deleteSnapshots(group, peer), () -> deleteFilesIn(directory));
             },

@@ -32,6 +32,9 @@ public interface RaftMetrics {
     /** Creates the metrics of one peer. */
     RaftMetrics of(ActorSystem<?> system, String group, PeerId peer);
 
+    /** Removes the metrics of a stopped peer whose data is being deleted. Called on any thread. */
+    default void remove(ActorSystem<?> system, String group, PeerId peer) {}
+
     /**
      * Creates the metrics for one type of persistent entity in the event store (this library's
      * replicated Pekko Persistence journal). Called when this node first uses the type.

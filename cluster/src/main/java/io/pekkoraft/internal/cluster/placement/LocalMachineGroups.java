@@ -15,6 +15,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.MachineState;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.DeletedGroups;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.NewGroup;
 import io.pekkoraft.internal.core.group.PeerFactory;
@@ -107,10 +108,7 @@ final class LocalMachineGroups implements MachineGroups {
     var checked = MachineChecks.checked(system, name, machine, settings);
     PeerStorage.requireNoLostGroup(
         system, name, PeerId.sorted(Set.of(LocalPlacement.PEER)), checked.settings());
-    if (!GroupNames.get(system).takeWithData(name)) {
-      throw MachineChecks.nameOfPlainGroup(name);
-    }
-    machines.add(name, checked);
+    register(name, checked);
     var whyNotStarted =
         inTurn(() -> start(name, checked))
             .handle((done, failure) -> Optional.ofNullable(failure).map(it -> failed(name, it)))
@@ -182,7 +180,26 @@ final class LocalMachineGroups implements MachineGroups {
         .thenCompose(stopped ->
             PeerStorage.erase(system, name, LocalPlacement.PEER, PeerSettings.create(system)))
         .thenCompose(erased -> placementGroup.change(table -> table.withoutMachine(name)))
-        .thenApply(table -> states.remove(name) != null);
+        .thenApply(table -> states.remove(name) != null)
+        .whenComplete((existed, failure) -> {
+          if (failure == null) {
+            forgetUnlessInitialized(name);
+          }
+        });
+  }
+
+  /** The application may have called {@link #init} again while the group was being deleted. */
+  private synchronized void forgetUnlessInitialized(String name) {
+    if (machines.find(name).isEmpty()) {
+      DeletedGroups.forget(system, name);
+    }
+  }
+
+  private synchronized void register(String name, Machine machine) {
+    if (!GroupNames.get(system).takeWithData(name)) {
+      throw MachineChecks.nameOfPlainGroup(name);
+    }
+    machines.add(name, machine);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.pekkoraft.admin.RaftStatus.Role;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Counts the recent leader changes of each Raft group on this node. Only the highest count is
@@ -27,6 +28,11 @@ final class LeaderChanges {
           .computeIfAbsent(event.group(), group -> new HashMap<>())
           .putIfAbsent(event.term(), nowNanos);
     }
+  }
+
+  /** Discards the records of all other groups, which have left this node. */
+  void retain(Set<String> groups) {
+    leaders.keySet().retainAll(groups);
   }
 
   /**

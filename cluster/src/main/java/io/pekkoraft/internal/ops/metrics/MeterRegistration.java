@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.ops.metrics;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Tags;
@@ -9,22 +10,27 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.search.Search;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.transport.NodeCounters;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.ops.plugin.NodePlugin;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -49,7 +55,11 @@ final class MeterRegistration implements Extension {
 
   private final MeterRegistry registry;
   private final Optional<Supplier<String>> exposition;
-  private final GroupLimit groupLimit;
+  private final ActorSystem<?> system;
+  private final int maxGroups;
+
+  /** The peers that have their own meters, by group. Guarded by this object's monitor. */
+  private final Map<String, Set<PeerId>> admitted = new HashMap<>();
 
   /**
    * The functions that supply the counts of dropped messages, by reason. This field keeps them from
@@ -61,7 +71,8 @@ final class MeterRegistration implements Extension {
 
   private MeterRegistration(ActorSystem<?> system) {
     var settings = MetricsSettings.of(system.settings().config());
-    groupLimit = new GroupLimit(settings.maxGroups());
+    this.system = system;
+    maxGroups = settings.maxGroups();
     if (settings.prometheus()) {
       OptionalDependency.PROMETHEUS.requireFor("Metrics for Prometheus");
       var prometheus = new Prometheus();
@@ -143,34 +154,57 @@ final class MeterRegistration implements Extension {
   }
 
   /**
-   * Returns true if the group has its own meters. A group that is seen for the first time is
-   * granted its own meters unless the limit {@code pekko-raft.metrics.max-groups} has been reached.
+   * Returns the tags for the meters of a peer that is starting. Its group is granted its own meters
+   * unless the limit {@code pekko-raft.metrics.max-groups} has been reached.
    */
-  boolean admit(String group) {
-    return groupLimit.admit(group);
+  synchronized Tags admit(String group, PeerId peer) {
+    if (admitted.containsKey(group) || admitted.size() < maxGroups) {
+      admitted.computeIfAbsent(group, _ -> new HashSet<>()).add(peer);
+    }
+    return tags(group, peer);
   }
 
-  Tags tags(String group, PeerId peer) {
-    return admit(group)
+  synchronized boolean isAdmitted(String group) {
+    return admitted.containsKey(group);
+  }
+
+  /**
+   * Counts an event under the tags of its peer. The event may arrive after the peer's meters have
+   * been {@linkplain #remove removed}, and must not register them again.
+   */
+  synchronized void count(RaftEvent event, Consumer<Tags> counters) {
+    // A peer may fail before it has asked for its meters.
+    var isStarting =
+        event instanceof RaftEvent.PeerFailed
+            && ExplanationCollector.localGroups(system).contains(event.group());
+    counters.accept(
+        isStarting ? admit(event.group(), event.peer()) : tags(event.group(), event.peer()));
+  }
+
+  private Tags tags(String group, PeerId peer) {
+    return admitted.getOrDefault(group, Set.of()).contains(peer)
         ? Tags.of("group", group, "peer", peer.value())
         : Tags.of("group", OTHER_GROUPS_TAG, "peer", OTHER_GROUPS_TAG);
   }
 
   /**
-   * Gives only the first {@code maxGroups} groups meters of their own, which limits the cardinality
-   * of the tags. Later groups share the tag value {@code (other)}.
+   * Removes the counters and timers of a peer, and frees the slot of a group that has no other peer
+   * here. {@link PolledGauges} removes the gauges.
    */
-  static final class GroupLimit {
-    private final int maxGroups;
-    private final Set<String> admittedGroups = new HashSet<>();
-
-    GroupLimit(int maxGroups) {
-      this.maxGroups = maxGroups;
+  synchronized void remove(String group, PeerId peer) {
+    var peers = admitted.get(group);
+    if (peers == null || !peers.remove(peer)) {
+      return;
     }
-
-    synchronized boolean admit(String group) {
-      return admittedGroups.contains(group)
-          || (admittedGroups.size() < maxGroups && admittedGroups.add(group));
+    if (peers.isEmpty()) {
+      admitted.remove(group);
     }
+    Search.in(registry)
+        .name(name -> name.startsWith(RaftMeter.PREFIX))
+        .tags("group", group, "peer", peer.value())
+        .meters()
+        .stream()
+        .filter(meter -> !(meter instanceof Gauge))
+        .forEach(registry::remove);
   }
 }

@@ -10,8 +10,8 @@ import io.pekkoraft.admin.RaftEvent.SnapshotTaken;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.cluster.downing.DowningExtension;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.group.CertificateExpiry;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.ops.metrics.PolledGauges.Row;
@@ -52,7 +52,6 @@ final class MetricsCollector {
   private final PeerStatusGauges peerGauges;
   private final ClusterGauges clusterGauges;
   private final LeaderChanges leaderChanges = new LeaderChanges();
-  private final CertificateExpiry certificateExpiry;
 
   sealed interface Message {}
 
@@ -80,9 +79,8 @@ final class MetricsCollector {
     this.meterRegistration = meterRegistration;
     this.interval = interval;
     this.gauges = new PolledGauges(meterRegistration.registry());
-    this.peerGauges = new PeerStatusGauges(gauges, meterRegistration::admit);
+    this.peerGauges = new PeerStatusGauges(gauges, meterRegistration::isAdmitted);
     this.clusterGauges = new ClusterGauges(meterRegistration.registry());
-    this.certificateExpiry = new CertificateExpiry(system);
   }
 
   static Behavior<Message> create(MeterRegistration meterRegistration, Duration interval) {
@@ -109,8 +107,12 @@ final class MetricsCollector {
   }
 
   private Behavior<Message> count(RaftEvent event) {
+    meterRegistration.count(event, tags -> count(event, tags));
+    return Behaviors.same();
+  }
+
+  private void count(RaftEvent event, Tags tags) {
     var registry = meterRegistration.registry();
-    var tags = meterRegistration.tags(event.group(), event.peer());
     if (event.isWarning()) {
       var name = event.getClass().getSimpleName();
       RaftMeter.WARNINGS.counter(registry, tags.and("event", name)).increment();
@@ -122,7 +124,6 @@ final class MetricsCollector {
     } else if (event instanceof SnapshotInstalled installed) {
       countSnapshot(tags.and("action", "installed"), installed.length());
     }
-    return Behaviors.same();
   }
 
   private void countSnapshot(Tags tags, long bytes) {
@@ -157,6 +158,7 @@ final class MetricsCollector {
         () -> {
           peerGauges.update(peers);
           clusterGauges.update(DowningExtension.get(system));
+          leaderChanges.retain(ExplanationCollector.localGroups(system));
           gauges.set(RaftMeter.LEADER_CHANGES_MAX, leaderChanges.max(System.nanoTime()));
         });
   }
@@ -176,8 +178,9 @@ final class MetricsCollector {
   }
 
   private CompletionStage<Runnable> pollExpiry() {
-    return CompletableFuture.supplyAsync(
-            certificateExpiry::epochSeconds, RaftDispatchers.blocking(system))
+    return CertificateExpiry.get(system)
+        .earliest()
+        .thenApply(expiry -> expiry.map(it -> (double) it.getEpochSecond()).orElse(Double.NaN))
         .exceptionally(unreadable -> Double.NaN)
         .thenApply(seconds -> () -> gauges.set(RaftMeter.CERTIFICATE_EXPIRY, seconds));
   }

@@ -51,7 +51,12 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   @Override
   public RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
     var meterRegistration = MeterRegistration.get(system);
-    return new PeerMeters(meterRegistration.registry(), meterRegistration.tags(group, peer));
+    return new PeerMeters(meterRegistration.registry(), meterRegistration.admit(group, peer));
+  }
+
+  @Override
+  public void remove(ActorSystem<?> system, String group, PeerId peer) {
+    MeterRegistration.get(system).remove(group, peer);
   }
 
   /**

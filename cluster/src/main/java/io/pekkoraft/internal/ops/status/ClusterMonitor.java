@@ -10,6 +10,7 @@ import io.pekkoraft.internal.core.common.util.CachedRequest;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.CertificateExpiry;
 import io.pekkoraft.internal.core.group.EntityTraffic;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.PeerRegistry;
@@ -190,20 +191,23 @@ public final class ClusterMonitor implements Extension {
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
     var gate = PeerRegistry.get(system).gate();
     return disk.get()
-        .thenApply(own -> {
-          var added = plugin.usage();
-          return new NodeUsage(
-              own,
-              recent,
-              added.queries(),
-              isOpen,
-              clock(),
-              added.disputedGroups(),
-              added.lateScrub(),
-              gate.refusal(),
-              Optional.of(SharedSettings.of(system.settings().config())),
-              added.viewsBlockingErasure());
-        });
+        .thenCombine(
+            CertificateExpiry.get(system).warning(),
+            (own, certificateWarning) -> {
+              var added = plugin.usage();
+              return new NodeUsage(
+                  own,
+                  recent,
+                  added.queries(),
+                  isOpen,
+                  clock(),
+                  added.disputedGroups(),
+                  added.lateScrub(),
+                  gate.refusal(),
+                  Optional.of(SharedSettings.of(system.settings().config())),
+                  added.viewsBlockingErasure(),
+                  certificateWarning);
+            });
   }
 
   private void sampleTraffic() {

@@ -27,6 +27,7 @@ import java.util.Optional;
  *     of the cluster can take over), or empty if it is open
  * @param settings empty on a node with version 0.4.0
  * @param viewsBlockingErasure the views for whose repair a requested erasure waits on this node
+ * @param certificateWarning present if a TLS certificate of the node expires soon or has expired
  */
 record NodeUsage(
     Optional<Disk> disk,
@@ -38,7 +39,8 @@ record NodeUsage(
     Optional<String> lateScrub,
     Optional<String> whyClosed,
     Optional<SharedSettings> settings,
-    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> viewsBlockingErasure) {
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> viewsBlockingErasure,
+    Optional<String> certificateWarning) {
   byte[] encode() {
     return AdminJson.write(this);
   }

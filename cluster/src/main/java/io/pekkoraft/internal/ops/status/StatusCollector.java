@@ -14,6 +14,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.CertificateExpiry;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.PeerRegistry;
@@ -267,6 +268,11 @@ final class StatusCollector {
                     .lateScrub()
                     .map(it -> ClusterDiagnosis.ofLateScrub(name, it))
                     .stream());
+    var certificates =
+        byName.keySet().stream()
+            .flatMap(name ->
+                byName.get(name).certificateWarning().stream()
+                    .map(it -> CertificateExpiry.ofNode(name, it)));
     var closed = new TreeMap<String, String>();
     byName.forEach((name, usage) -> usage.whyClosed().ifPresent(it -> closed.put(name, it)));
     var settings = new TreeMap<String, SharedSettings>();
@@ -276,6 +282,7 @@ final class StatusCollector {
             ClusterDiagnosis.ofClosedNodes(closed),
             SharedSettings.problems(settings),
             ClusterDiagnosis.ofOpenPorts(open),
+            certificates,
             clocks,
             scrubs,
             views.distinct().map(ClusterDiagnosis::ofWaitingErasure))

@@ -114,10 +114,11 @@ class MicrometerTest {
   void groupNamedOther() {
     try (var node = new ScrapedNode(directory, "pekko-raft.metrics.max-groups = 2")) {
       var meters = MeterRegistration.get(node.kit().system());
-      meters.admit("kv"); // "kv" and "other" reach max-groups, so "third" is beyond the limit.
-      assertThat(meters.tags("other", PeerId.of("p1")))
+      // "kv" and "other" reach max-groups, so "third" is beyond the limit.
+      meters.admit("kv", PeerId.of("p1"));
+      assertThat(meters.admit("other", PeerId.of("p1")))
           .isEqualTo(Tags.of("group", "other", "peer", "p1"));
-      assertThat(meters.tags("third", PeerId.of("p1")))
+      assertThat(meters.admit("third", PeerId.of("p1")))
           .doesNotContainAnyElementsOf(Tags.of("group", "other"));
     }
   }

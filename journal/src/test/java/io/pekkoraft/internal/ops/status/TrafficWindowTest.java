@@ -53,7 +53,8 @@ class TrafficWindowTest {
             Optional.empty(),
             Optional.empty(),
             Optional.of(SharedSettings.of(ConfigFactory.defaultReference())),
-            List.of());
+            List.of(),
+            Optional.empty());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.settings.LogSize;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.group.DeletedGroups;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.PeerRegistry;
@@ -17,7 +18,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and caches this node's clients for the groups in the placement table: the placement
@@ -64,24 +67,43 @@ public final class GroupClients {
   }
 
   public RaftGroup of(String group) {
-    return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
+    var client = groups.computeIfAbsent(group, this::newClient);
+    if (client != null) {
+      return client;
+    }
+    // The application uses the same name for a Raft group of its own on this node, or such a
+    // group has left data here. Return a client that finds no peers, so that the library
+    // does not mistake that group for the machine group. The client is not cached, because the
+    // application may delete its group.
+    return InternalGroups.placed(
+        system,
+        group,
+        RaftSettings.create(settingsOf(group).config()),
+        () -> Optional.of("A plain group has the name " + group + " on this node."));
   }
 
-  private RaftGroup newClient(String group, PeerSettings settings) {
-    var clientSettings = RaftSettings.create(settings.config());
+  private @Nullable RaftGroup newClient(String group) {
     if (!PlacementTable.isOfEventStore(group)
         && !GroupNames.get(system).takeForMachineGroup(group)) {
-      // The application uses the same name for a Raft group of its own on this node, or such a
-      // group has left data here. Return a client that finds no peers, so that the library
-      // does not mistake that group for the machine group.
-      return InternalGroups.placed(
-          system,
-          group,
-          clientSettings,
-          () -> Optional.of("A plain group has the name " + group + " on this node."));
+      return null;
     }
     PeerRegistry.get(system).useLocator(group, locator);
-    return InternalGroups.located(system, group, clientSettings);
+    return InternalGroups.located(system, group, RaftSettings.create(settingsOf(group).config()));
+  }
+
+  /** Removes the clients, addresses and names of the machine groups that are no longer in use. */
+  public void forgetMachineGroupsUnless(Predicate<String> isInUse) {
+    for (var group : GroupNames.get(system).ofMachineGroups()) {
+      groups.compute(
+          group,
+          (name, client) -> {
+            if (isInUse.test(name)) {
+              return client;
+            }
+            DeletedGroups.forget(system, name);
+            return null;
+          });
+    }
   }
 
   /**

@@ -58,8 +58,14 @@ public final class LocalReplicas {
               host(peer.get(), stopped),
               MailboxLookup.nameInGroup("raft-replica-" + ++starts, group),
               RaftDispatchers.PEERS);
-      running.put(group, new Running(dataDir, host, stopped));
+      var replica = new Running(dataDir, host, stopped);
+      running.put(group, replica);
+      stopped.thenRun(() -> forget(group, replica));
     }
+  }
+
+  private synchronized void forget(String group, Running stopped) {
+    running.remove(group, stopped);
   }
 
   private static Behavior<Stop> host(Behavior<Void> peer, CompletableFuture<Done> stopped) {

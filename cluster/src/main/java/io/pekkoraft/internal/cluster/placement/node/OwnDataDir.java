@@ -120,6 +120,11 @@ public final class OwnDataDir {
     return saved.table();
   }
 
+  /** Returns the groups of this directory's peers, including those that await their deletion. */
+  Set<String> groupsWithData() {
+    return Set.copyOf(saved.groupsWithData());
+  }
+
   /**
    * Saves a placement table (see {@link SavedPlacement#save}).
    *

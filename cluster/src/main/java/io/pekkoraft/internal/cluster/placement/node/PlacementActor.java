@@ -812,6 +812,13 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         // Creating a group's client normally also tells the transport how to locate the group's
         // peers.
         .forEach(setup.groups()::of);
+    var withData = setup.ownDataDir().map(OwnDataDir::groupsWithData).orElse(Set.of());
+    setup
+        .groups()
+        .forgetMachineGroupsUnless(name ->
+            current.isMachineGroup(name)
+                || withData.contains(name)
+                || known.machines().find(name).isPresent());
     var isStored = current.version() > 0;
     if (isStored) {
       known.placed().complete(Done.done());

@@ -79,6 +79,7 @@ final class RecoveredGroupCheck {
    * @return the groups whose replicas must not start yet
    */
   Set<String> advance(PlacementTable table, int dataDir, Set<String> startable, long nowNanos) {
+    attempts.keySet().retainAll(table.groups().keySet());
     var outdated = new TreeSet<String>();
     table
         .recoveries()
