@@ -36,10 +36,10 @@ class OtherTestsTest {
     var executor = (ExecutorService) new CompletableFuture<>().defaultExecutor();
 
     var ofTask = new CompletableFuture<ForkJoinPool>();
-    executor.submit(() -> ofTask.complete(ForkJoinTask.getPool()));
+    var _ = executor.submit(() -> ofTask.complete(ForkJoinTask.getPool()));
     assertThat(await(ofTask)).isSameAs(ForkJoinPool.commonPool());
     var ofFuture = new CompletableFuture<ForkJoinPool>();
-    CompletableFuture.runAsync(() -> ofFuture.complete(ForkJoinTask.getPool()));
+    var _ = CompletableFuture.runAsync(() -> ofFuture.complete(ForkJoinTask.getPool()));
     assertThat(await(ofFuture)).isSameAs(ForkJoinPool.commonPool());
 
     // A dependency injector closes such an executor when a test's context ends.
