@@ -1,6 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -79,6 +80,26 @@ final class Node implements SystemClock {
 
   ActorSystem<?> system() {
     return system;
+  }
+
+  /** Returns where the peers of this node call their state machines. */
+  HandlerMode handlerMode() {
+    return NodeConfig.HANDLERS_IN_PLACE.orElse(false)
+        ? HandlerMode.IN_PLACE
+        : new HandlerMode(false, this::afterHandlerTime);
+  }
+
+  /**
+   * Charges the time of the current task to one handler actor, so that the node stays responsive.
+   */
+  private void afterHandlerTime(Runnable completion) {
+    var took = taskNanos;
+    taskNanos = 0;
+    if (took == 0) {
+      completion.run();
+    } else {
+      world.after(took, () -> execute(completion));
+    }
   }
 
   boolean isAlive() {

@@ -27,6 +27,12 @@ public final class NodeConfig {
    */
   public static final Config COMPLETE = of(serialization(ConfigFactory.defaultApplication()));
 
+  /**
+   * While this value is true, simulated peers call every state machine on their own thread, as they
+   * do with the library's own state machines.
+   */
+  public static final ScopedValue<Boolean> HANDLERS_IN_PLACE = ScopedValue.newInstance();
+
   private NodeConfig() {}
 
   /**

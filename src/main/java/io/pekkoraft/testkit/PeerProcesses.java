@@ -8,6 +8,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -16,6 +17,7 @@ import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
@@ -113,16 +115,19 @@ final class PeerProcesses {
     nodes.put(id, node);
     oracles.booted(id);
     record(node, "boots");
+    var machine = deployed.getOrDefault(id, machineFactory).get();
+    var handlers =
+        machine instanceof NonBlockingStateMachine ? HandlerMode.IN_PLACE : node.handlerMode();
     var observedStateMachine =
         new ObservedStateMachine<>(
             id,
-            deployed.getOrDefault(id, machineFactory).get(),
+            machine,
             oracles,
             () -> node.addTaskTime(handlerNanos.getOrDefault(id, 0L)),
             node::virtualNanos);
     machines.put(id, observedStateMachine);
     var peerRandom = random.split();
-    boot(node, guardian(node, observedStateMachine, peerRandom));
+    boot(node, guardian(node, observedStateMachine, handlers, peerRandom));
     application.ifPresent(start -> world.runAs(node, () -> start.accept(node)));
   }
 
@@ -174,7 +179,10 @@ final class PeerProcesses {
   }
 
   private Behavior<Void> guardian(
-      Node node, ObservedStateMachine<?> observedStateMachine, SplittableRandom peerRandom) {
+      Node node,
+      ObservedStateMachine<?> observedStateMachine,
+      HandlerMode handlers,
+      SplittableRandom peerRandom) {
     var settings = settingsWith(changedSettings.getOrDefault(node.peer(), ConfigFactory.empty()));
     var environment =
         new PeerEnvironment(
@@ -189,7 +197,8 @@ final class PeerProcesses {
             MemoryBudget.unlimited(),
             /* whyClosed= */ Optional::empty,
             /* whyOutdated= */ Optional::empty,
-            Optional.empty());
+            Optional.empty(),
+            handlers);
     return watching(
         node,
         PeerFactory.create(

@@ -10,6 +10,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.PeerFactory;
@@ -257,7 +258,9 @@ public final class ProbedPeer implements AutoCloseable {
             MemoryBudget.unlimited(),
             /* whyClosed= */ Optional::empty,
             /* whyOutdated= */ Optional::empty,
-            clock.isManual() ? Optional.of(ManualTimePeers.NONE_RUNNING) : Optional.empty());
+            clock.isManual() ? Optional.of(ManualTimePeers.NONE_RUNNING) : Optional.empty(),
+            // Each step of a test then includes the commands that the step commits.
+            HandlerMode.IN_PLACE);
     actor =
         new ProbedActor(
             system,

@@ -317,7 +317,8 @@ class RaftGroupTest {
     var direct = group.withDirectCallbacks();
 
     assertThat(callbackThread(() -> direct.propose(new Add(1)))).contains("pekko-raft.dispatcher");
-    assertThat(callbackThread(() -> direct.read(new Get()))).contains("pekko-raft.dispatcher");
+    assertThat(callbackThread(() -> direct.read(new Get())))
+        .contains("pekko-raft.handler-dispatcher");
     assertThatThrownBy(() -> await(direct.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
     await(group.stop());

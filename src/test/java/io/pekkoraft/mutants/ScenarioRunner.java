@@ -1,5 +1,6 @@
 package io.pekkoraft.mutants;
 
+import io.pekkoraft.testkit.NodeConfig;
 import io.pekkoraft.testkit.Watchdog;
 import java.util.function.LongFunction;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -49,7 +50,10 @@ final class ScenarioRunner {
                   loader instanceof MutantLoader ? "and" : "and without",
                   mutant,
                   MutantSelection.commandFor(mutant) + " -Dmutants.from=" + seed);
-      return Watchdog.runSeed(subject, () -> scenario.apply(seed));
+      // Without the handler actors, a seed has fewer steps and survives changes to those actors. A
+      // scenario that is about them binds the value again.
+      return ScopedValue.where(NodeConfig.HANDLERS_IN_PLACE, true)
+          .call(() -> Watchdog.runSeed(subject, () -> scenario.apply(seed)));
     } finally {
       thread.setContextClassLoader(previousLoader);
     }

@@ -62,9 +62,9 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Scenario.EXPIRING_SESSIONS,
             edit(
-                "Peer",
-                "context::isChangedInPlace, mutations);",
-                "context::isChangedInPlace, mutations);"
+                "ApplierView",
+                "this.machineState = applier.machineState();",
+                "this.machineState = applier.machineState();"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),
             edit(
                 "Applier",

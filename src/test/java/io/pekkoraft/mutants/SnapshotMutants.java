@@ -94,10 +94,9 @@ final class SnapshotMutants {
                 Scenario.SNAPSHOTS,
                 edit(
                     "PeerSnapshots",
-                    "capturedState = applier.captureState(context.format()::freeze);",
-                    "var frozen = applier.captureState(context.format()::freeze); capturedState ="
-                        + " new io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState(state.log().last(),"
-                        + " frozen.machineState(), frozen.sessions(), frozen.runtime());"))
+                    "this::write,",
+                    "frozen -> write(new CapturedState(state.log().last(),"
+                        + " frozen.machineState(), frozen.sessions(), frozen.runtime())),"))
             .withFirstSeed(10),
         mutant(
             "a snapshot does not contain the configuration",

@@ -93,7 +93,7 @@ class BusyScenariosTest {
   }
 
   @Test
-  @DisplayName("a peer does not answer while it executes a slow command handler")
+  @DisplayName("a slow command handler delays its reply, but not the peer")
   void slowHandler() {
     simulation()
         .run(cluster -> {
@@ -101,11 +101,10 @@ class BusyScenariosTest {
           cluster.slowHandler(leader, Duration.ofMillis(80));
           var write = cluster.propose(leader, new Mark("x"));
           cluster.await("the slow command is applied", () -> !cluster.applied(leader).isEmpty());
-          assertThat(cluster.status(leader)).isEmpty();
           cluster.runFor(Duration.ofMillis(70));
-          assertThat(cluster.status(leader)).isEmpty();
-          cluster.runFor(Duration.ofMillis(15));
           assertThat(cluster.status(leader)).isPresent();
+          assertThat(write.outcome()).isNotEqualTo(Request.Outcome.DONE);
+          cluster.runFor(Duration.ofMillis(15));
           assertThat(write.outcome()).isEqualTo(Request.Outcome.DONE);
         });
   }

@@ -188,7 +188,8 @@ final class Host {
             hosts.world().random(),
             volume.snapshots,
             () -> new SimulatedSnapshots(volume.disk::isFull),
-            volume.disk::detectedLosses),
+            volume.disk::detectedLosses,
+            process.handlerMode()),
         new NodeEnvironment(
             (system, setup) -> new ClusterPlacement(system, setup, cluster, Optional.of(volume)),
             /* isReal= */ false),

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
+import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
@@ -21,7 +22,7 @@ import org.apache.pekko.serialization.Serialization;
  * Wraps the state machine of an event group's replica, and reports each batch of writes that the
  * replica accepts to the {@link CommitOracle}.
  */
-final class ObservedReplica extends MovableStateMachine<Fence> {
+final class ObservedReplica extends MovableStateMachine<Fence> implements NonBlockingStateMachine {
   private final ReplicaStateMachine machine = new ReplicaStateMachine();
   private final CommitOracle oracle;
   private int number;

@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.core.common.files.DurableStorage;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.pekko.JournalTimeouts;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
@@ -20,6 +22,7 @@ import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.role.Recovering;
+import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.raft.wal.WalException;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
@@ -157,7 +160,8 @@ public final class PeerFactory {
             // group's commands rejects the writes of clients instead.
             isMachineGroup ? gate::refusal : Optional::empty,
             isMachineGroup ? gate::readRefusal : Optional::empty,
-            manualTime.map(ManualTimePeers.class::cast));
+            manualTime.map(ManualTimePeers.class::cast),
+            simulated.map(SimulatedRuntime::handlers).orElse(HandlerMode.ACTORS));
     return createPeer(
         system,
         group,
@@ -262,9 +266,16 @@ public final class PeerFactory {
             settings,
             machine,
             new PekkoCommandCodec(SerializationExtension.get(system)),
-            GuardedSnapshotFormat.of(system, machine),
+            formatOf(system, machine, environment),
             persistence,
             environment));
+  }
+
+  private static <S> SnapshotFormat<S> formatOf(
+      ActorSystem<?> system, StateMachine<S> machine, PeerEnvironment environment) {
+    return machine instanceof NonBlockingStateMachine || environment.handlers().isInPlace()
+        ? GuardedSnapshotFormat.of(system, machine)
+        : new DeferredSnapshotFormat<>(() -> GuardedSnapshotFormat.of(system, machine));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import java.util.Map;
@@ -21,6 +22,7 @@ public final class SimulatedRuntime extends Setup {
   private final Map<PeerKey, SnapshotStorage> snapshots;
   private final Supplier<SnapshotStorage> emptyStore;
   private final LongSupplier journalLoss;
+  private final HandlerMode handlers;
 
   /**
    * Creates the setup for one simulated node.
@@ -35,7 +37,9 @@ public final class SimulatedRuntime extends Setup {
       SplittableRandom random,
       Map<PeerKey, SnapshotStorage> snapshots,
       Supplier<SnapshotStorage> emptyStore,
-      LongSupplier journalLoss) {
+      LongSupplier journalLoss,
+      HandlerMode handlers) {
+    this.handlers = handlers;
     this.random = random;
     this.snapshots = snapshots;
     this.emptyStore = emptyStore;
@@ -48,6 +52,10 @@ public final class SimulatedRuntime extends Setup {
 
   LongSupplier journalLoss() {
     return journalLoss;
+  }
+
+  HandlerMode handlers() {
+    return handlers;
   }
 
   long nextSeed() {

@@ -9,6 +9,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
+import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.BeginEpoch;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.ReadFence;
@@ -25,7 +26,8 @@ import org.apache.pekko.serialization.Serialization;
  * data itself is in the database of the local {@link Replica}. Applying an accepted batch only
  * queues it for that database, and performs no I/O.
  */
-public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
+public final class ReplicaStateMachine extends MovableStateMachine<Fence>
+    implements NonBlockingStateMachine {
   /**
    * An upper bound on the number of bytes that a serialized batch command uses in addition to its
    * mutations.

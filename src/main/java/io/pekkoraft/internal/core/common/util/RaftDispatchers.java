@@ -33,6 +33,10 @@ public final class RaftDispatchers {
   public static final DispatcherSelector CLIENTS =
       DispatcherSelector.fromConfig("pekko-raft.client-dispatcher");
 
+  /** The dispatcher for the application's state machines, which may block indefinitely. */
+  public static final DispatcherSelector HANDLERS =
+      DispatcherSelector.fromConfig("pekko-raft.handler-dispatcher");
+
   /** The id of the dispatcher that {@link #timers} returns. */
   public static final String TIMERS_ID = "pekko.actor.internal-dispatcher";
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.follower;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -10,7 +11,6 @@ import io.pekkoraft.internal.core.raft.peer.ReadReplies;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.read.ReadIndex;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.Optional;
@@ -29,7 +29,7 @@ public final class FollowerReads {
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ReadReplies replies;
   private final ReadIndex<ReadRequest<?>> reads = new ReadIndex<>(1);
 
@@ -48,7 +48,7 @@ public final class FollowerReads {
       PeerContext context,
       PeerState state,
       Outbox outbox,
-      Applier<?> applier,
+      ApplierView applier,
       ReadReplies replies) {
     this.context = context;
     this.state = state;
@@ -80,7 +80,7 @@ public final class FollowerReads {
   public void add(ReadRequest<?> read) {
     if (reads.size() >= context.settings().limits().maxPendingReads()) {
       replies.refuseAsOverloaded(read);
-    } else {
+    } else if (!replies.refuseIfCommandIsSlow(read)) {
       reads.add(read);
       context.requestFlush();
     }

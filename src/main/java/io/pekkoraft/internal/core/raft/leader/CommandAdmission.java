@@ -12,6 +12,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
@@ -19,7 +20,6 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateFault;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
@@ -46,7 +46,7 @@ public final class CommandAdmission {
   private final PeerContext context;
   private final PeerState state;
   private final PeerEventWriter persistence;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
   private final StateFault stateFault;
@@ -55,7 +55,7 @@ public final class CommandAdmission {
       PeerContext context,
       PeerState state,
       PeerEventWriter persistence,
-      Applier<?> applier,
+      ApplierView applier,
       ApplyRetry applyRetry,
       PeerSnapshots snapshots,
       StateFault stateFault) {

@@ -5,13 +5,13 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.ReadReplies;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.read.LeaderLease;
 import io.pekkoraft.internal.core.raft.rules.read.ReadIndex;
 import io.pekkoraft.internal.core.raft.rules.replication.HeartbeatRounds;
@@ -52,7 +52,7 @@ public final class LeaderReads {
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ReadReplies replies;
   private final HeartbeatSender heartbeats;
   private final HeartbeatRounds rounds;
@@ -76,7 +76,7 @@ public final class LeaderReads {
       PeerContext context,
       PeerState state,
       Outbox outbox,
-      Applier<?> applier,
+      ApplierView applier,
       ReadReplies replies,
       Replicator replicator,
       HeartbeatSender heartbeats) {
@@ -157,7 +157,7 @@ public final class LeaderReads {
   public void add(ReadRequest<?> read) {
     if (isFull()) {
       replies.refuseAsOverloaded(read);
-    } else {
+    } else if (!replies.refuseIfCommandIsSlow(read)) {
       add(new ClientRead(read));
     }
   }

@@ -8,6 +8,7 @@ import io.pekkoraft.admin.RaftEvent.LeadershipTransferEnded;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferEnded.Outcome;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
@@ -15,7 +16,6 @@ import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.TransferReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
 import java.time.Duration;
@@ -40,7 +40,7 @@ public final class LeadershipTransfer {
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ApplyRetry applyRetry;
   private final LeaderContact leaderContact;
   private final TransferReply transferReply;
@@ -58,7 +58,7 @@ public final class LeadershipTransfer {
       PeerContext context,
       PeerState state,
       Outbox outbox,
-      Applier<?> applier,
+      ApplierView applier,
       ApplyRetry applyRetry,
       LeaderContact leaderContact,
       TransferReply transferReply,

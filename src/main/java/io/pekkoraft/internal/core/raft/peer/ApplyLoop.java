@@ -7,12 +7,19 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.replication.CatchUpTarget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Applies a peer's committed entries to its state machine (§5.3), in batches of limited size and
- * duration. Between two batches the peer handles its other messages, so that a long backlog of
- * entries does not delay its replies to the leader.
+ * duration. A batch runs in one of the peer's {@code HandlerActors}, while the peer handles its
+ * other messages. One batch is in flight at a time, and the entries that are committed meanwhile
+ * form the next one, so no entry waits for a batch to fill. A state machine that never blocks runs
+ * in place, and the peer then handles its other messages between two batches.
  *
  * <p>If an entry cannot be applied, {@link ApplyRetry} retries it after a backoff. In some cases,
  * an operator can also make the group <em>skip</em> the failing command, for which the leader
@@ -23,7 +30,7 @@ public final class ApplyLoop {
 
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
   private final StateTrust trust;
@@ -31,10 +38,31 @@ public final class ApplyLoop {
   private final CatchUpTarget catchUpTarget;
   private boolean continueRequested;
 
+  /** True from the request for a batch until the peer has handled that batch's results. */
+  private boolean isBatchPending;
+
+  /** True if more entries may have become applicable while a batch was pending. */
+  private boolean isRequestedAgain;
+
+  /** Receives the results of applying, on the peer's thread. */
+  public interface Listener extends Applier.Listener {
+    /**
+     * Called after each attempt to apply entries.
+     *
+     * @param hasFailed true if an entry could not be applied
+     */
+    void attemptEnded(boolean hasFailed);
+  }
+
+  private record AppliedEntry(LogIndex index, LogEntry entry, Outcome outcome) {}
+
+  private record BatchResult(
+      List<AppliedEntry> applied, boolean hasMore, Optional<Object> immutableState) {}
+
   ApplyLoop(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       ApplyRetry applyRetry,
       PeerSnapshots snapshots,
       StateTrust trust) {
@@ -124,43 +152,117 @@ public final class ApplyLoop {
    * applied. Does nothing while the peer is waiting to retry a failed entry, or while a state
    * machine that keeps its data on disk has too many unwritten changes (see {@link
    * PeerContext#isDiskStateLagging}).
-   *
-   * @return true if an entry could not be applied
    */
-  public boolean applyCommitted(Applier.Listener listener) {
+  public void applyCommitted(Listener listener) {
+    if (isBatchPending) {
+      isRequestedAgain = true;
+    } else {
+      isBatchPending = !applier.handlers().isInPlace();
+      applier.whenIdle(() -> startBatch(listener));
+    }
+  }
+
+  private void startBatch(Listener listener) {
+    isRequestedAgain = false;
     if (applyRetry.isWaiting() || context.isDiskStateLagging() || !trust.mayApply()) {
-      return false;
+      isBatchPending = false;
+      listener.attemptEnded(false);
+      return;
     }
     Invariant.check(
         state.log().committed().isAtLeast(applier.lastApplied()),
         "the applied index %d must not pass the commit index %d",
         applier.lastApplied().value(),
         state.log().committed().value());
+    if (applier.handlers().isInPlace()) {
+      applyInPlace(listener);
+      return;
+    }
+    var batch = ApplyBatch.of(state.log(), applier.lastApplied(), maxBatch(), trust::mayApplyAfter);
+    applier.decoded().moveThrough(batch.last(), applier.idle().decoded());
+    applier.lend(owned -> apply(owned, batch), result -> onResult(batch, result, listener));
+  }
+
+  private int maxBatch() {
+    return context.settings().limits().maxApplyBatch();
+  }
+
+  private boolean hasTimeLeft(long startNanos) {
+    return context.nanoTime() - startNanos < context.settings().heartbeatInterval().toNanos() / 2;
+  }
+
+  private void applyInPlace(Listener listener) {
     var startNanos = context.nanoTime();
-    var limitNanos = context.settings().heartbeatInterval().toNanos() / 2;
+    var owned = applier.idle();
     var hasMore =
         RaftDispatchers.withCallbacksTogether(() ->
-            applier.applyCommitted(
+            owned.applyCommitted(
                 state.log(),
                 appliedCount ->
-                    appliedCount < context.settings().limits().maxApplyBatch()
-                        && context.nanoTime() - startNanos < limitNanos
+                    appliedCount < maxBatch()
+                        && hasTimeLeft(startNanos)
                         && !context.isDiskStateLagging()
                         && trust.mayApply(),
                 (index, entry, outcome) -> {
+                  applier.refresh();
                   snapshots.applied(entry);
-
                   listener.applied(index, entry, outcome);
                 }));
-    applier.failedEntry().filter(FailedEntry::mayHaveChanged).ifPresent(this::requireUndone);
+    applier.refresh();
+    requireUndone(owned);
     if (hasMore && !continueRequested) {
       continueRequested = true;
       context.actor().getSelf().tell(CONTINUE);
     }
+    endAttempt(listener);
+  }
+
+  /** Runs in the actor for the commands, so it must not read the peer's state. */
+  private BatchResult apply(Applier<?> owned, ApplyBatch batch) {
+    var startNanos = context.nanoTime();
+    var applied = new ArrayList<AppliedEntry>(batch.entries().size());
+    var hasMore =
+        owned.applyCommitted(
+            batch,
+            appliedCount ->
+                appliedCount < batch.entries().size()
+                    && hasTimeLeft(startNanos)
+                    && !applier.handlers().isCancelled(),
+            (index, entry, outcome) -> applied.add(new AppliedEntry(index, entry, outcome)));
+    requireUndone(owned);
+    return new BatchResult(applied, hasMore, applier.testImmutability());
+  }
+
+  private void onResult(ApplyBatch batch, BatchResult result, Listener listener) {
+    applier.refresh();
+    applier.setImmutable(result.immutableState());
+    // The group may have decided to skip an entry while the batch was in flight.
+    for (var skipped : state.log().skipped(batch.committed(), state.log().committed())) {
+      if (skipped.isAfter(batch.after())) {
+        requireNotApplied(skipped);
+      }
+    }
+    RaftDispatchers.withCallbacksTogether(() -> {
+      for (var applied : result.applied()) {
+        applier.setLastApplied(applied.index());
+        snapshots.applied(applied.entry());
+        listener.applied(applied.index(), applied.entry(), applied.outcome());
+      }
+      return true;
+    });
+    isBatchPending = false;
+    var continues = result.hasMore() || isRequestedAgain;
+    endAttempt(listener);
+    if (continues) {
+      applyCommitted(listener);
+    }
+  }
+
+  private void endAttempt(Listener listener) {
     var hasFailed = applyRetry.recordResult();
     snapshots.takeIfDue();
     snapshots.unloadApplied();
-    return hasFailed;
+    listener.attemptEnded(hasFailed);
   }
 
   /**
@@ -169,8 +271,9 @@ public final class ApplyLoop {
    * A retry would apply these changes a second time, so the peer has to restart and rebuild its
    * state from the log.
    */
-  private void requireUndone(FailedEntry failed) {
-    if (context.isChangedInPlace(applier.machineState())) {
+  private void requireUndone(Applier<?> owned) {
+    var failed = owned.failedEntry().filter(FailedEntry::mayHaveChanged).orElse(null);
+    if (failed != null && context.isChangedInPlace(owned.machineState())) {
       throw new IllegalStateException(
           state.id()
               + " can't undo the command at index "
@@ -184,11 +287,9 @@ public final class ApplyLoop {
   /**
    * Applies the next batch of entries, after the peer has handled the messages that arrived during
    * the previous batch.
-   *
-   * @return true if an entry could not be applied
    */
-  public boolean continueApplying(Applier.Listener listener) {
+  public void continueApplying(Listener listener) {
     continueRequested = false;
-    return applyCommitted(listener);
+    applyCommitted(listener);
   }
 }

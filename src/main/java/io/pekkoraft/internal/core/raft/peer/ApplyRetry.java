@@ -4,7 +4,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryApply;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,13 +20,13 @@ import java.util.Optional;
 public final class ApplyRetry {
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private Optional<FailedEntry> failedEntry = Optional.empty();
   private long failingSinceNanos;
   private int failedAttempts;
   private boolean isBackoffOver;
 
-  ApplyRetry(PeerContext context, PeerState state, Applier<?> applier) {
+  ApplyRetry(PeerContext context, PeerState state, ApplierView applier) {
     this.context = context;
     this.state = state;
     this.applier = applier;

@@ -6,12 +6,10 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -39,7 +37,7 @@ public final class Peer {
   private final LeasePromise leasePromise;
   private final ElectionTimer electionTimer;
 
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final StateTrust trust;
 
   private final ReadReplies readReplies;
@@ -69,6 +67,7 @@ public final class Peer {
       MemoryBudget.Account memory,
       ActorRef<PeerPersistence.Command> persistenceRef,
       SnapshotWorkers workers,
+      ApplierView applier,
       Recovered recovered,
       Optional<State> restored) {
     var peerEventLog = new RaftEventLog(actor, setup, this::term);
@@ -107,15 +106,11 @@ public final class Peer {
                     .priorities()
                     .rank(state.id(), state.configuration().voters()));
 
-    var mutations =
-        SampledMutationCheck.of(
-            setup.machine(),
-            context.format(),
-            context::nanoTime,
-            description ->
-                peerEventLog.log(Level.ERROR, "has a faulty state machine. {}", description));
-    this.applier =
-        new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace, mutations);
+    this.applier = applier;
+    applier
+        .monitor()
+        .reportMutationTo(description ->
+            peerEventLog.log(Level.ERROR, "has a faulty state machine. {}", description));
 
     this.trust = new StateTrust(state, applier);
     this.readReplies = new ReadReplies(context, state, applier, trust);
@@ -163,7 +158,7 @@ public final class Peer {
     return state;
   }
 
-  public Applier<?> applier() {
+  public ApplierView applier() {
     return applier;
   }
 
@@ -239,6 +234,7 @@ public final class Peer {
   public void flush() {
     context.flushReceived();
     persistence.flush();
+    readReplies.flush();
 
     snapshots.freeMemoryIfNeeded();
     state.updateMemoryAccount();
@@ -255,10 +251,12 @@ public final class Peer {
   }
 
   public void releaseResources() {
+    applier.handlers().cancel();
     context.memory().close();
     context.diskState().ifPresent(DiskState::stop);
     context.failureDetector().unwatchAll();
     network.unregister();
+    readReplies.abandon();
 
     snapshots.workers().cancellationFlag().cancel();
   }

@@ -5,6 +5,7 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
@@ -15,6 +16,7 @@ import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -62,6 +64,12 @@ public record PeerSetup(
     return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
   }
 
+  public HandlerMode handlerMode() {
+    return machine instanceof NonBlockingStateMachine
+        ? HandlerMode.IN_PLACE
+        : environment.handlers();
+  }
+
   /**
    * The dependencies of a peer on the outside world, such as the network and the clocks. A
    * simulation replaces them with its own implementations.
@@ -79,6 +87,7 @@ public record PeerSetup(
    * @param whyOutdated supplies the reason why the peer must reject reads, if another cluster has
    *     taken over
    * @param manualTime present if a test controls the clock with Pekko's {@code ManualTime}
+   * @param handlers where the peer calls a state machine that may block
    */
   public record PeerEnvironment(
       PeerNetwork network,
@@ -92,5 +101,6 @@ public record PeerSetup(
       MemoryBudget memory,
       Supplier<Optional<String>> whyClosed,
       Supplier<Optional<String>> whyOutdated,
-      Optional<ManualTimePeers> manualTime) {}
+      Optional<ManualTimePeers> manualTime,
+      HandlerMode handlers) {}
 }

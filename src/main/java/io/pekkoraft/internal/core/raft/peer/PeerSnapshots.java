@@ -15,7 +15,6 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.TakeResult;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
@@ -56,7 +55,7 @@ public final class PeerSnapshots {
   private final PeerContext context;
   private final PeerState state;
   private final PeerEventWriter persistence;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ApplyRetry applyRetry;
   private final StateTrust trust;
   private final SnapshotWorkers workers;
@@ -121,7 +120,7 @@ public final class PeerSnapshots {
       PeerContext context,
       PeerState state,
       PeerEventWriter persistence,
-      Applier<?> applier,
+      ApplierView applier,
       ApplyRetry applyRetry,
       StateTrust trust,
       SnapshotWorkers workers,
@@ -259,15 +258,15 @@ public final class PeerSnapshots {
     taking = true;
     bytesBeforeSnapshot = bytesSinceSnapshot;
     bytesSinceSnapshot = 0;
-    CapturedState capturedState;
-    try {
-      capturedState = applier.captureState(context.format()::freeze);
-    } catch (RuntimeException e) {
-      // Treat the exception as a failed snapshot and continue. All peers have the same state, so
-      // the exception could otherwise stop all of them, and do so again after each restart.
-      onTakeResult(new NotTaken(state.log().at(applier.lastApplied()), e.toString()));
-      return;
-    }
+    applier.withState(
+        owned -> owned.captureState(context.format()::freeze),
+        this::write,
+        // Treat the exception as a failed snapshot and continue. All peers have the same state, so
+        // the exception could otherwise stop all of them, and do so again after each restart.
+        e -> onTakeResult(new NotTaken(state.log().at(applier.lastApplied()), e.toString())));
+  }
+
+  private void write(CapturedState capturedState) {
     var index = capturedState.position().index();
     workers
         .writer()
@@ -487,14 +486,19 @@ public final class PeerSnapshots {
    * Returns whether a follower must reject entries, because it is short of memory and cannot free
    * any. A follower cannot free memory while its snapshot is being taken or has failed, or while it
    * cannot apply an entry. The same holds while it has paused applying entries because too many
-   * changes of its state machine are waiting to be written to disk.
+   * changes of its state machine are waiting to be written to disk, and while its state machine is
+   * still busy with earlier entries.
    *
    * <p>A leader's log is limited to {@code max-log-size}, but a follower's log may grow to twice
    * that size. Without this reserve, a group in which no peer can apply a command could not
    * replicate the {@code SKIP} entry that makes all peers continue without that command.
    */
   public boolean mustRejectEntries() {
-    return (cannotApply() || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
+    return (cannotApply()
+            || taking
+            || failedAtNanos.isPresent()
+            || context.isDiskStateLagging()
+            || applier.handlers().commands().isBusy())
         && (state.log().bytes() / 2 > maxLogBytes() || hasReached(followerMemoryLimit()));
   }
 

@@ -6,10 +6,13 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
+import io.pekkoraft.internal.core.common.handler.HandlerActor;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.rules.read.ReadFreshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -22,16 +25,33 @@ import org.apache.pekko.pattern.StatusReply;
  * <p>The roles share one instance. A role first makes sure that the state is recent enough for the
  * requested consistency, for example with {@link #isFreshEnough} or by obtaining a read index
  * (thesis §6.4), and then calls {@link #answer}.
+ *
+ * <p>The query handlers run in the peer's {@code HandlerActors}, one {@link QueryBatch} at a time.
+ * An immutable state is queried beside the commands, and any other state between two batches of
+ * commands.
  */
 public final class ReadReplies {
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final StateTrust trust;
   private final ReadFreshness freshness = new ReadFreshness();
   private final Map<Class<?>, Supplier<Object>> ownQueries = new LinkedHashMap<>();
+  private final Map<Class<?>, StateQuery<Query<?>>> stateQueries = new LinkedHashMap<>();
 
-  ReadReplies(PeerContext context, PeerState state, Applier<?> applier, StateTrust trust) {
+  /** The reads for the next batch. */
+  private List<ReadRequest<?>> waiting = new ArrayList<>();
+
+  private long waitingSinceNanos;
+  private boolean isBatchPending;
+  private Optional<QueryBatch> running = Optional.empty();
+
+  /** Answers one of the library's own queries from the state after the entry at {@code index}. */
+  public interface StateQuery<Q> {
+    Object answer(Q query, Object machineState, LogIndex index);
+  }
+
+  ReadReplies(PeerContext context, PeerState state, ApplierView applier, StateTrust trust) {
     this.context = context;
     this.state = state;
     this.applier = applier;
@@ -46,6 +66,14 @@ public final class ReadReplies {
    */
   public void serve(Class<? extends Query<?>> type, Supplier<Object> answer) {
     ownQueries.put(type, answer);
+  }
+
+  /**
+   * Like {@link #serve}, but {@code answer} runs where a query handler would. Must be called before
+   * the first read.
+   */
+  public <Q extends Query<?>> void serveOnState(Class<Q> type, StateQuery<Q> answer) {
+    stateQueries.put(type, (query, from, index) -> answer.answer(type.cast(query), from, index));
   }
 
   public ReadFreshness freshness() {
@@ -71,9 +99,105 @@ public final class ReadReplies {
   }
 
   public void answer(ReadRequest<?> read) {
-    // The cast is safe, because the recipient is only sent the result of its own query.
-    @SuppressWarnings("unchecked")
-    var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
+    if (applier.handlers().isInPlace() || ownQueries.containsKey(read.query().getClass())) {
+      if (admit(read) && reply(read, applier.machineState(), applier.lastApplied())) {
+        context.metrics().read(read.consistency());
+      }
+    } else if (waiting.size() >= context.settings().limits().maxPendingReads()) {
+      refuseAsOverloaded(read);
+    } else if (isBatchPending
+        && isOverdue(running.map(QueryBatch::waitingSinceNanos).orElse(waitingSinceNanos))) {
+      refuseAsStalled(read);
+    } else {
+      if (waiting.isEmpty()) {
+        waitingSinceNanos = context.nanoTime();
+        context.requestFlush(); // The reads that are already in the mailbox join the batch.
+      }
+      waiting.add(read);
+    }
+  }
+
+  /**
+   * Rejects a read that would have to wait for a slow command, and returns whether it has done so.
+   */
+  public boolean refuseIfCommandIsSlow(ReadRequest<?> read) {
+    var isSlow = applier.monitor().runningCommand().filter(it -> isOverdue(it.startNanos()));
+    isSlow.ifPresent(_ -> refuseAsStalled(read));
+    return isSlow.isPresent();
+  }
+
+  /**
+   * Returns whether a client may be about to resend a read that has waited since the given time.
+   * The peer then rejects further reads, so that a slow query runs only once, and the client learns
+   * the cause. The client retries, and still accepts the reply to its first attempt.
+   */
+  private boolean isOverdue(long sinceNanos) {
+    return context.manualTime().isEmpty()
+        && context.nanoTime() - sinceNanos
+            >= context.settings().client().resendAfter().toNanos() / 2;
+  }
+
+  private void refuseAsStalled(ReadRequest<?> read) {
+    refuse(
+        read,
+        new Overloaded(
+            state.id()
+                + " in the group "
+                + state.group()
+                + " can't answer reads at the moment. "
+                + applier.monitor().activity()));
+  }
+
+  private static void refuse(ReadRequest<?> read, RaftException reason) {
+    read.replyTo().tell(StatusReply.error(reason));
+  }
+
+  /** Starts a batch with the waiting reads, unless a batch is pending. */
+  void flush() {
+    if (waiting.isEmpty() || isBatchPending) {
+      return;
+    }
+    isBatchPending = true;
+    if (applier.isStateImmutable()) {
+      startBatch(applier.handlers().queries());
+    } else {
+      applier.whenIdle(() -> startBatch(applier.handlers().commands()));
+    }
+  }
+
+  private void startBatch(HandlerActor actor) {
+    waiting.removeIf(read -> !admit(read));
+    var batch = new QueryBatch(waiting, waitingSinceNanos);
+    waiting = new ArrayList<>();
+    running = Optional.of(batch);
+    var from = applier.machineState();
+    var index = applier.lastApplied();
+    actor.run(
+        () -> replyToAll(batch, from, index),
+        answered -> {
+          answered.forEach(context.metrics()::read);
+          running = Optional.empty();
+          isBatchPending = false;
+          flush();
+        });
+  }
+
+  /** Runs in a handler actor. Returns the consistency of each read that has succeeded. */
+  private List<ReadConsistency> replyToAll(QueryBatch batch, Object from, LogIndex index) {
+    var answered = new ArrayList<ReadConsistency>();
+    RaftDispatchers.withCallbacksTogether(() -> {
+      for (var read = batch.take(); read != null; read = batch.take()) {
+        if (reply(read, from, index)) {
+          answered.add(read.consistency());
+        }
+      }
+      return true;
+    });
+    return answered;
+  }
+
+  /** Rejects the read and returns false if the current state must not answer it. */
+  private boolean admit(ReadRequest<?> read) {
     try {
       if (!trust.mayAnswer()) {
         throw new RaftException.NotLeader(trust.refusal(), Optional.empty());
@@ -83,13 +207,50 @@ public final class ReadReplies {
         throw new RaftException.Overloaded(outdated.get());
       }
       requireExistingIndex(read.consistency());
-      var own = ownQueries.get(read.query().getClass());
-      var result = own == null ? applier.answer(read.query()) : own.get();
-      replyTo.tell(StatusReply.success(read.answer(result, applier.lastApplied())));
-      context.metrics().read(read.consistency());
+      return true;
     } catch (RaftException failure) {
-      replyTo.tell(StatusReply.error(failure));
+      refuse(read, failure);
+      return false;
     }
+  }
+
+  /** Runs the query, and replies. Returns whether the query has succeeded. */
+  private boolean reply(ReadRequest<?> read, Object from, LogIndex index) {
+    // The cast is safe, because the recipient is only sent the result of its own query.
+    @SuppressWarnings("unchecked")
+    var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
+    try {
+      replyTo.tell(StatusReply.success(read.answer(resultOf(read.query(), from, index), index)));
+      return true;
+    } catch (RaftException failure) {
+      // A peer that stops interrupts the handler, and another peer can answer the read.
+      refuse(read, applier.handlers().isCancelled() ? stopping() : failure);
+      return false;
+    }
+  }
+
+  private Object resultOf(Query<?> query, Object from, LogIndex index) {
+    var own = ownQueries.get(query.getClass());
+    if (own != null) {
+      return own.get();
+    }
+    var onState = stateQueries.get(query.getClass());
+    return onState == null ? applier.answer(from, query) : onState.answer(query, from, index);
+  }
+
+  private static RaftException stopping() {
+    return new RaftException.NotLeader(Optional.empty());
+  }
+
+  /** Rejects the reads whose queries have not started, because the peer stops. */
+  void abandon() {
+    running.ifPresent(batch -> {
+      for (var read = batch.take(); read != null; read = batch.take()) {
+        refuse(read, stopping());
+      }
+    });
+    waiting.forEach(read -> refuse(read, stopping()));
+    waiting.clear();
   }
 
   /**

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.core.raft.peer;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import java.util.Optional;
 
@@ -16,7 +15,7 @@ import java.util.Optional;
  */
 public final class StateTrust {
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private Optional<Announcement> announcement = Optional.empty();
   private Optional<Replay> replay = Optional.empty();
   private Optional<StateQuarantine> failedReplay = Optional.empty();
@@ -27,7 +26,7 @@ public final class StateTrust {
 
   private record Replay(LogIndex from, LogIndex through) {}
 
-  StateTrust(PeerState state, Applier<?> applier) {
+  StateTrust(PeerState state, ApplierView applier) {
     this.state = state;
     this.applier = applier;
   }
@@ -78,8 +77,12 @@ public final class StateTrust {
   }
 
   boolean mayApply() {
+    return mayApplyAfter(applier.lastApplied());
+  }
+
+  boolean mayApplyAfter(LogIndex index) {
     return replay.isEmpty()
-        || replay.get().through().isAfter(applier.lastApplied())
+        || replay.get().through().isAfter(index)
         || (isRepairSource && failedReplay.isPresent());
   }
 

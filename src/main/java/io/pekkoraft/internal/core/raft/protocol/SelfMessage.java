@@ -26,6 +26,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.CheckDisk,
         SelfMessage.ContinueApplying,
         SelfMessage.RetryApply,
+        SelfMessage.FromHandlers,
         SelfMessage.RenewSnapshot,
         SelfMessage.SnapshotBeforeStop,
         SelfMessage.DiscardLog,
@@ -130,6 +131,9 @@ public sealed interface SelfMessage extends RaftMessage
 
   /** Tells the peer to retry an entry that it has failed to apply. */
   record RetryApply() implements SelfMessage {}
+
+  /** What the peer has to do because its {@code HandlerActors} have finished a job, for example. */
+  record FromHandlers(Runnable action) implements SelfMessage {}
 
   /**
    * Tells the peer to take a new snapshot, so that it no longer needs its current snapshot or the

@@ -57,6 +57,8 @@ final class Follower extends Role {
             // Follow the leader.
             .onMessage(AppendEntries.class, stay(this::onAppendEntries))
             .onMessage(InstallSnapshot.class, stay(this::onInstallSnapshot))
+            .onMessage(
+                SnapshotProgress.Received.class, betweenBatches(this::onSnapshotReceiveResult))
             .onMessage(SnapshotProgress.ReceiveResult.class, stay(this::onSnapshotReceiveResult))
             .onMessage(ReleaseLog.class, stay(this::onReleaseLog))
             .onMessage(ReadIndexReply.class, stay(reply -> reads.onReadIndexReply(reply, leader)))

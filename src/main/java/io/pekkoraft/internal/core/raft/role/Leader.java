@@ -116,7 +116,7 @@ final class Leader extends Role {
             .onMessage(GetMembers.class, stay(this::onGetMembers))
             .onMessage(TransferLeadership.class, stay(transfer::request))
             .onMessage(PrepareToStop.class, stay(this::onPrepareToStop))
-            .onMessage(SkipEntry.class, stay(commands::skip)));
+            .onMessage(SkipEntry.class, betweenBatches(commands::skip)));
   }
 
   // 1. The leader sends AppendEntries to all followers when it is elected, and repeats that once

@@ -6,10 +6,12 @@ import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.common.handler.HandlerActors;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.raft.feature.repair.LogRenewal;
 import io.pekkoraft.internal.core.raft.identity.GroupFormation;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup;
 import io.pekkoraft.internal.core.raft.peer.RaftEventLog;
@@ -70,8 +72,10 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final PeerSetup setup;
   private final ActorRef<PeerPersistence.Command> persistence;
   private final SnapshotWorkers workers;
+  private final HandlerActors handlers;
   private final long startedAtNanos;
   private final RaftEventLog peerEventLog;
+  private Optional<ApplierView> applier = Optional.empty();
   private Optional<Recovered> recovered = Optional.empty();
   private Optional<GroupFormation> formation = Optional.empty();
   private Optional<LogRenewal> renewal = Optional.empty();
@@ -89,6 +93,14 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
       this.persistence =
           setup.persistence().spawn(context, context.getSelf().narrow(), RaftDispatchers.PEERS_ID);
       this.workers = SnapshotWorkers.spawn(context, setup);
+      var self = context.getSelf();
+      this.handlers =
+          HandlerActors.start(
+              context,
+              setup.group() + "/" + setup.id(),
+              setup.handlerMode(),
+              action -> self.tell(new SelfMessage.FromHandlers(action)));
+      ApplierView.start(setup, handlers, started -> applier = Optional.of(started));
     } catch (RuntimeException e) {
       // Unregister the peer here, because no behavior exists yet whose PostStop handler would do
       // so.
@@ -107,6 +119,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   public Receive<RaftMessage> createReceive() {
     return newReceiveBuilder()
         .onMessage(Recovered.class, this::onRecovered)
+        .onMessage(SelfMessage.FromHandlers.class, this::onFromHandlers)
         .onMessage(Loaded.class, this::onLoaded)
         .onMessage(NotLoaded.class, this::onNotLoaded)
         .onMessage(SelfMessage.ContinueApplying.class, next -> continueRenewal())
@@ -141,8 +154,19 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .build();
   }
 
+  private Behavior<RaftMessage> onFromHandlers(SelfMessage.FromHandlers result) {
+    var wasStarting = applier.isEmpty();
+    result.action().run();
+    return wasStarting && applier.isPresent()
+        ? recovered.map(this::onRecovered).orElse(this)
+        : this;
+  }
+
   private Behavior<RaftMessage> onRecovered(Recovered journal) {
     recovered = Optional.of(journal);
+    if (applier.isEmpty()) {
+      return this; // onFromHandlers continues when the state machine has started.
+    }
     if (journal.identity().filter(PeerIdentity::hasGroup).isEmpty()) {
       peerEventLog.roleChanged(RaftStatus.Role.JOINING);
       formation =
@@ -166,21 +190,35 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     if (journal.newStart().isEmpty()) {
       return becomeFollower(journal, state);
     }
-    renewal = Optional.of(new LogRenewal(setup, journal, state));
-    return continueRenewal();
+    handlers
+        .commands()
+        .run(
+            () -> new LogRenewal(setup, journal, state),
+            created -> {
+              renewal = Optional.of(created);
+              continueRenewal();
+            });
+    return this;
   }
 
   private Behavior<RaftMessage> continueRenewal() {
+    var current = renewal.orElseThrow();
+    handlers
+        .commands()
+        .run(
+            () -> advance(current),
+            snapshot ->
+                snapshot.ifPresentOrElse(
+                    workers.writer()::tell,
+                    () -> getContext().getSelf().tell(new SelfMessage.ContinueApplying())));
+    return this;
+  }
+
+  private Optional<SnapshotWriter.Take> advance(LogRenewal current) {
     try {
-      renewal
-          .orElseThrow()
-          .advance()
-          .ifPresentOrElse(
-              workers.writer()::tell,
-              () -> getContext().getSelf().tell(new SelfMessage.ContinueApplying()));
-      return this;
+      return current.advance();
     } catch (IllegalStateException e) {
-      return onFailed("new start", e);
+      throw childFailure(setup.group(), setup.id(), "new start", e);
     }
   }
 
@@ -229,7 +267,16 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     var memory = setup.environment().memory().open(() -> self.tell(new SelfMessage.Flush()));
     try {
       var peer =
-          new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
+          new Peer(
+              getContext(),
+              timers,
+              setup,
+              memory,
+              persistence,
+              workers,
+              applier.orElseThrow(),
+              journal,
+              state);
       // Fail if this peer cannot load its snapshot and is the group's only voter, because no other
       // peer can then become the leader and send a snapshot. There are two exceptions. If the
       // journal may have lost acknowledged writes, the peer cannot be sure that it is the only
@@ -277,7 +324,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
 
   private Behavior<RaftMessage> onExplain(ClientMessage.Explain request) {
     var elapsed = Duration.ofNanos(nanoTime() - startedAtNanos);
-    request.replyTo().tell(PeerDiagnosis.whileRecovering(status(), elapsed));
+    var activity =
+        handlers.awaitsEarlierStart()
+            ? "waiting for a handler from before its restart"
+            : applier.isEmpty() ? "starting its state machine" : "reading its journal";
+    request.replyTo().tell(PeerDiagnosis.whileRecovering(status(), activity, elapsed));
     return this;
   }
 
@@ -323,6 +374,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   private Behavior<RaftMessage> onStop() {
     setup.environment().network().unregister();
     workers.cancellationFlag().cancel();
+    handlers.cancel();
     return this;
   }
 

@@ -25,6 +25,7 @@ import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ContinueApplying;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Flush;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.FromHandlers;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.core.raft.rules.SafetyViolation;
@@ -115,6 +116,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             .onMessage(Flush.class, stay(flush -> onFlush()))
             .onMessage(Stored.class, this::onStored)
             .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
+            .onMessage(FromHandlers.class, stay(result -> result.action().run()))
             .onMessage(RetryApply.class, stay(retry -> retryApplying()))
             // Answer the reads of clients.
             .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
@@ -384,12 +386,12 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /** Raises the commit index to {@code index}, and applies the newly committed entries. */
   protected final void commitThrough(LogIndex index) {
     if (peer.applyLoop().commitThrough(index)) {
-      afterApplying(peer.applyLoop().applyCommitted(this::onApplied));
+      peer.applyLoop().applyCommitted(become);
     }
   }
 
   private void continueApplying() {
-    afterApplying(peer.applyLoop().continueApplying(this::onApplied));
+    peer.applyLoop().continueApplying(become);
   }
 
   private void retryApplying() {
@@ -397,7 +399,24 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     continueApplying();
   }
 
-  private void afterApplying(boolean hasFailed) {
+  /**
+   * Wraps a handler that must not run while a batch of entries is being applied. If the role has
+   * changed by the end of that batch, the next role receives the message.
+   */
+  final <M extends RaftMessage> Function<M, Behavior<RaftMessage>> betweenBatches(
+      Consumer<M> handler) {
+    return stay(message ->
+        peer.applier()
+            .whenIdle(() -> {
+              if (become.current() == this) {
+                handler.accept(message);
+              } else {
+                getContext().getSelf().tell(message);
+              }
+            }));
+  }
+
+  final void afterApplying(boolean hasFailed) {
     if (hasFailed) {
       onApplyFailed();
     }

@@ -1,15 +1,19 @@
 package io.pekkoraft.internal.core.raft.role;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.core.raft.feature.PeerFeatures;
 import io.pekkoraft.internal.core.raft.identity.SenderCheck;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
+import io.pekkoraft.internal.core.raft.peer.ApplyLoop;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.Optional;
 
 /**
@@ -22,7 +26,7 @@ import java.util.Optional;
  * feature adds behavior beyond the core Raft algorithm, such as the state machine's timers
  * (commands that are scheduled for later) or the detection of a stalled disk.
  */
-final class RoleTransitions {
+final class RoleTransitions implements ApplyLoop.Listener {
   private final Peer peer;
   private final PeerFeatures features;
   private final SenderCheck senderCheck;
@@ -130,6 +134,18 @@ final class RoleTransitions {
 
   Role current() {
     return current;
+  }
+
+  // The results of a batch go to the role that the peer has when they arrive.
+
+  @Override
+  public void applied(LogIndex index, LogEntry entry, Outcome outcome) {
+    current.onApplied(index, entry, outcome);
+  }
+
+  @Override
+  public void attemptEnded(boolean hasFailed) {
+    current.afterApplying(hasFailed);
   }
 
   // Accessors for the objects that all roles of the peer share, in addition to the objects in Peer.

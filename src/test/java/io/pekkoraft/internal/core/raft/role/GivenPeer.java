@@ -17,6 +17,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
@@ -282,7 +283,8 @@ public final class GivenPeer {
             memory,
             () -> whyClosed,
             Optional::empty,
-            manualTime));
+            manualTime,
+            HandlerMode.IN_PLACE));
   }
 
   private static SnapshotStorage noSnapshotPersistence() {

@@ -9,6 +9,7 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementSerializable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,7 +23,8 @@ import org.apache.pekko.serialization.Serialization;
  * storage of one node each). A command replaces the whole table with a compare-and-set on the
  * table's version. {@link PlacementGroup} is the client for this state machine.
  */
-public final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
+public final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State>
+    implements NonBlockingStateMachine {
   /**
    * The replicated state of the placement group.
    *

@@ -7,13 +7,13 @@ import io.pekkoraft.internal.core.raft.leader.HeartbeatSender;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateReport;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts.Difference;
@@ -36,7 +36,7 @@ import java.util.TreeSet;
 public final class LeaderDigests implements PeerFeature {
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final StateTrust trust;
   private final ConsistencyCheck check;
   private final Replicator replicator;
@@ -50,7 +50,7 @@ public final class LeaderDigests implements PeerFeature {
   public LeaderDigests(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       StateTrust trust,
       ConsistencyCheck check,
       LeaderParts leader) {

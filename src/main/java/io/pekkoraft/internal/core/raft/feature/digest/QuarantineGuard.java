@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
@@ -11,7 +12,6 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
@@ -28,7 +28,7 @@ import java.util.Optional;
  */
 public final class QuarantineGuard implements PeerFeature {
   private final PeerContext context;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final PeerSnapshots snapshots;
   private final PeerState state;
   private final StateTrust trust;
@@ -38,7 +38,7 @@ public final class QuarantineGuard implements PeerFeature {
   public QuarantineGuard(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       PeerSnapshots snapshots,
       StateTrust trust) {
     this.context = context;

@@ -6,6 +6,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
@@ -14,7 +15,6 @@ import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
@@ -42,7 +42,7 @@ public final class ReplayCheck implements PeerFeature {
   private static final int DELAY_FACTOR = 100;
 
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final PeerSnapshots snapshots;
   private final PeerContext context;
   private final StateTrust trust;
@@ -58,7 +58,7 @@ public final class ReplayCheck implements PeerFeature {
   public ReplayCheck(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       PeerSnapshots snapshots,
       StateTrust trust,
       StateFingerprints fingerprints) {
@@ -88,7 +88,7 @@ public final class ReplayCheck implements PeerFeature {
   @Override
   public void addHandlers(Handlers handlers) {
     handlers.add(SnapshotProgress.FingerprintLoaded.class, this::onLoaded);
-    handlers.add(SelfMessage.SaveFingerprint.class, _ -> save());
+    handlers.add(SelfMessage.SaveFingerprint.class, _ -> applier.whenIdle(this::save));
   }
 
   private void onLoaded(SnapshotProgress.FingerprintLoaded loaded) {

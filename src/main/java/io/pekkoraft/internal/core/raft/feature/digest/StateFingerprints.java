@@ -1,14 +1,15 @@
 package io.pekkoraft.internal.core.raft.feature.digest;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.core.common.digest.StateFingerprint;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,14 +24,14 @@ public final class StateFingerprints implements PeerFeature {
 
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final PeerSnapshots snapshots;
 
   /** The writer answers in the order of the requests. */
   private final Deque<Consumer<Optional<StateFingerprint>>> waiting = new ArrayDeque<>();
 
   public StateFingerprints(
-      PeerContext context, PeerState state, Applier<?> applier, PeerSnapshots snapshots) {
+      PeerContext context, PeerState state, ApplierView applier, PeerSnapshots snapshots) {
     this.context = context;
     this.state = state;
     this.applier = applier;
@@ -61,30 +62,36 @@ public final class StateFingerprints implements PeerFeature {
    * thread. The result is empty if the state is too large or its format has no digest.
    */
   void compute(Consumer<Optional<StateFingerprint>> callback) {
-    Object frozen;
-    try {
-      frozen = context.format().freeze(applier.machineState());
-    } catch (RuntimeException e) {
-      context
-          .peerEventLog()
-          .log(
-              Level.DEBUG,
-              "can't capture its state at index {}, so this state is not compared. Cause: {}",
-              applier.lastApplied(),
-              e.toString());
-      callback.accept(Optional.empty());
-      return;
-    }
+    LogIndex index = applier.lastApplied();
+    applier.freeze(
+        frozen -> digest(frozen, index, callback),
+        e -> {
+          context
+              .peerEventLog()
+              .log(
+                  Level.DEBUG,
+                  "can't capture its state at index {}, so this state is not compared. Cause: {}",
+                  index,
+                  e.toString());
+          callback.accept(Optional.empty());
+        });
+  }
+
+  private void digest(
+      ApplierView.Frozen frozen, LogIndex index, Consumer<Optional<StateFingerprint>> callback) {
+    // A leader's snapshot may have replaced the state before it was frozen.
+    boolean isRequested = applier.lastApplied().equals(index);
     long timers = applier.runtime().timers().digest();
-    // A copy of the state may hold a list where the state itself holds a set.
-    @SuppressWarnings("ReferenceEquality")
-    var isCopy = frozen != applier.machineState();
     waiting.add(ofState ->
-        callback.accept(ofState.map(it -> (isCopy ? it.withoutOrders() : it).plus(timers))));
+        callback.accept(
+            ofState
+                .filter(_ -> isRequested)
+                // A copy of the state may hold a list where the state itself holds a set.
+                .map(it -> (frozen.isCopy() ? it.withoutOrders() : it).plus(timers))));
     snapshots
         .workers()
         .writer()
-        .tell(new SnapshotWriter.Digest(applier.lastApplied(), frozen, MAX_STATE_BYTES));
+        .tell(new SnapshotWriter.Digest(index, frozen.state(), MAX_STATE_BYTES));
   }
 
   /** Returns whether applying an entry of this kind can change the state or the timers. */

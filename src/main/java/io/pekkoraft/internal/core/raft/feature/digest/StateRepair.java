@@ -9,6 +9,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
@@ -20,7 +21,6 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.LeadershipRequest;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.ClientMessage;
@@ -51,7 +51,7 @@ public final class StateRepair implements PeerFeature {
 
   private final PeerContext context;
   private final Outbox outbox;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
   private final PeerState state;
@@ -74,7 +74,7 @@ public final class StateRepair implements PeerFeature {
       PeerContext context,
       PeerState state,
       Outbox outbox,
-      Applier<?> applier,
+      ApplierView applier,
       ApplyRetry applyRetry,
       PeerSnapshots snapshots,
       StateTrust trust) {

@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.core.raft.feature.format;
 
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 
 /**
  * Reports the format version of a peer's state to its node. An installed snapshot is reported
  * before the journal refers to it, so the data directory is marked in time.
  */
-public record HeldFormat(NodeUpgrade upgrade, Applier<?> applier) implements PeerFeature {
+public record HeldFormat(NodeUpgrade upgrade, ApplierView applier) implements PeerFeature {
   @Override
   public void onStateChanged() {
     var runtime = applier.runtime();

@@ -8,6 +8,7 @@ import io.pekkoraft.admin.FormatStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
@@ -40,7 +41,7 @@ import org.apache.pekko.pattern.StatusReply;
 public final class LeaderFormat implements PeerFeature {
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final LeaderContact leaderContact;
   private final LeaderParts leader;
   private final List<Poll> polls = new ArrayList<>();
@@ -57,7 +58,7 @@ public final class LeaderFormat implements PeerFeature {
   public LeaderFormat(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       LeaderContact leaderContact,
       LeaderParts leader) {
     this.context = context;

@@ -3,13 +3,13 @@ package io.pekkoraft.internal.core.raft.feature.leaderactor;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.LeadershipPeriod;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -32,7 +32,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class LeaderReadiness implements PeerFeature {
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final StateTrust trust;
   private final LogIndex firstOwnIndex;
   private boolean isReady;
@@ -46,7 +46,7 @@ public final class LeaderReadiness implements PeerFeature {
   public LeaderReadiness(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       StateTrust trust,
       LogIndex firstOwnIndex) {
     this.context = context;

@@ -12,6 +12,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.raft.feature.notification.WaitingPolls.Waiting;
 import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -19,7 +20,6 @@ import io.pekkoraft.internal.core.raft.peer.StateTrust;
 import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer.Gap;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer.Page;
@@ -56,7 +56,7 @@ public final class NotificationPolls implements PeerFeature {
 
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final DataLoss dataLoss;
   private final StateTrust trust;
   private final Supplier<Optional<String>> whyNotServing;
@@ -96,7 +96,7 @@ public final class NotificationPolls implements PeerFeature {
   public NotificationPolls(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       DataLoss dataLoss,
       StateTrust trust,
       Supplier<Optional<String>> whyNotServing) {

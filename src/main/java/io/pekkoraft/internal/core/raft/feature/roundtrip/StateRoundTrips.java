@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.roundtrip;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
@@ -10,7 +11,6 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotChecked;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotRestorable;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Restorable;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.time.Duration;
@@ -50,7 +50,7 @@ public final class StateRoundTrips implements PeerFeature {
   private static final long PAUSE_NANOS_PER_BYTE = 10_000;
 
   private final PeerContext context;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final PeerSnapshots snapshots;
   private final StateFault fault;
   private final long maxBytes;
@@ -85,7 +85,7 @@ public final class StateRoundTrips implements PeerFeature {
   private record AwaitedSnapshot(LogIndex index, long deadlineNanos) {}
 
   public StateRoundTrips(
-      PeerContext context, Applier<?> applier, PeerSnapshots snapshots, StateFault fault) {
+      PeerContext context, ApplierView applier, PeerSnapshots snapshots, StateFault fault) {
     this.context = context;
     this.applier = applier;
     this.snapshots = snapshots;
@@ -141,16 +141,17 @@ public final class StateRoundTrips implements PeerFeature {
       awaitSnapshot();
       return;
     }
-    try {
-      var frozen = context.format().freeze(applier.machineState());
-      var check = new SnapshotWriter.Check(applier.lastApplied(), frozen, maxBytes);
-      snapshots.workers().writer().tell(check);
-      isChecking = true;
-    } catch (RuntimeException e) {
-      onNotRestorable(
-          new NotRestorable(
-              applier.lastApplied(), "SnapshotFormat.freeze threw " + e.getMessage()));
-    }
+    isChecking = true;
+    applier.freeze(
+        frozen ->
+            snapshots
+                .workers()
+                .writer()
+                .tell(new SnapshotWriter.Check(applier.lastApplied(), frozen.state(), maxBytes)),
+        e ->
+            onNotRestorable(
+                new NotRestorable(
+                    applier.lastApplied(), "SnapshotFormat.freeze threw " + e.getMessage())));
   }
 
   private void awaitSnapshot() {

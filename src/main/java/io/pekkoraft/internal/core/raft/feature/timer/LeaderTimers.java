@@ -5,11 +5,11 @@ import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -55,7 +55,7 @@ public final class LeaderTimers implements PeerFeature {
 
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final Replicator replicator;
   private final LeaderCommands commands;
   private final LeadershipTransfer transfer;
@@ -77,7 +77,7 @@ public final class LeaderTimers implements PeerFeature {
   public LeaderTimers(
       PeerContext context,
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       Replicator replicator,
       LeaderCommands commands,
       LeadershipTransfer transfer) {

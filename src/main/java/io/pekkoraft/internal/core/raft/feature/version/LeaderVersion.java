@@ -5,12 +5,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.leader.FollowerTracker;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import java.util.Optional;
@@ -36,7 +36,7 @@ import java.util.stream.LongStream;
  */
 public final class LeaderVersion implements PeerFeature {
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
   private final LeaderContact leaderContact;
   private final Replicator replicator;
   private final LeadershipTransfer transfer;
@@ -56,7 +56,7 @@ public final class LeaderVersion implements PeerFeature {
 
   public LeaderVersion(
       PeerState state,
-      Applier<?> applier,
+      ApplierView applier,
       LeaderContact leaderContact,
       Replicator replicator,
       LeadershipTransfer transfer) {

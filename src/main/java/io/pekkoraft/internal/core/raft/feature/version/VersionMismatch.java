@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.core.raft.feature.version;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -23,7 +23,7 @@ import java.util.Optional;
  */
 public final class VersionMismatch implements PeerFeature {
   private final PeerState state;
-  private final Applier<?> applier;
+  private final ApplierView applier;
 
   /**
    * True if a snapshot from the leader might let this peer continue. Becomes false when the peer
@@ -38,7 +38,7 @@ public final class VersionMismatch implements PeerFeature {
   /** The index through which the log has been searched for an entry that raises the version. */
   private LogIndex searchedThrough = LogIndex.ZERO;
 
-  public VersionMismatch(PeerState state, Applier<?> applier) {
+  public VersionMismatch(PeerState state, ApplierView applier) {
     this.state = state;
     this.applier = applier;
   }

@@ -70,8 +70,8 @@ public final class PeerDiagnosis {
    *
    * @param elapsed the time since the peer started
    */
-  public static Explanation whileRecovering(RaftStatus status, Duration elapsed) {
-    var reading = Problem.of(Kind.RECOVERING, "has been reading its journal for " + ms(elapsed));
+  public static Explanation whileRecovering(RaftStatus status, String activity, Duration elapsed) {
+    var reading = Problem.of(Kind.RECOVERING, "has been " + activity + " for " + ms(elapsed));
     return explanation(status, List.of(groupProblem(status).orElse(reading)));
   }
 

@@ -39,7 +39,7 @@ public final class TestPeers {
   /** The problems that follow from the status alone. */
   public static Explanation explained(RaftStatus status) {
     if (status.role() == RaftStatus.Role.RECOVERING) {
-      return PeerDiagnosis.whileRecovering(status, Duration.ZERO);
+      return PeerDiagnosis.whileRecovering(status, "reading its journal", Duration.ZERO);
     }
     return PeerDiagnosis.about(
         new PeerFacts(
