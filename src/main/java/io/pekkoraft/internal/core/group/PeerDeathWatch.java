@@ -111,6 +111,11 @@ public final class PeerDeathWatch {
     }
 
     @Override
+    public boolean isOnOtherNode(PeerId peer) {
+      return registry.remoteNodeOf(group, peer).isPresent();
+    }
+
+    @Override
     public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
       var peerKey = new PeerKey(group, peer);
       var watch = new Watch(peerKey, uid, registry.isRegistered(peerKey), self);

@@ -166,6 +166,13 @@ public final class StateDigest {
     return of(mapper.get(), type, TypeFactory.unknownType(), state, maxSize);
   }
 
+  /** Returns a hash of the declarations of a value's class and of the classes that it mentions. */
+  public static long shapeOf(Serialization serialization, Object value) {
+    var mapper = JacksonSerializers.mapperOf(serialization.findSerializerFor(value)).orElse(null);
+    var types = mapper == null ? TypeFactory.defaultInstance() : mapper.getTypeFactory();
+    return StateSchema.of(types.constructType(value.getClass()), mapper).shape();
+  }
+
   private static int versionIn(String manifest) {
     return manifest.contains("#") ? manifest.indexOf('#') : manifest.length();
   }

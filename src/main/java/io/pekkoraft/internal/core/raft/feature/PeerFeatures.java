@@ -24,6 +24,7 @@ import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
 import io.pekkoraft.internal.core.raft.feature.roundtrip.StateRoundTrips;
 import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
 import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
+import io.pekkoraft.internal.core.raft.feature.version.ReadabilityReplies;
 import io.pekkoraft.internal.core.raft.feature.version.VersionMismatch;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.peer.Peer;
@@ -153,6 +154,7 @@ public final class PeerFeatures {
             new FailingActorTransfer(actorFailures, leader),
             new LeaderTimers(context, state, applier, replicator, leader.commands(), transfer),
             new StalledLeaderTransfer(diskStall, leader.successors(), transfer),
+            leader.commands().readability(),
             fullDisks,
             stateRepair.ofLeader(leader, digests),
             digests);
@@ -176,6 +178,8 @@ public final class PeerFeatures {
             roundTrips,
             polls,
             versionMismatch,
+            new ReadabilityReplies(
+                state, peer.outbox(), context.codec(), peer.applier()::isOutdated),
             heldFormat,
             stopSnapshot,
             actorFailures);

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.core.raft.leader.PendingReplies.ReplyFactory;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
 import io.pekkoraft.internal.core.raft.rules.apply.DecodedCommands;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.ClientMessage.Propose;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,8 @@ public final class LeaderCommands {
   private final PeerContext context;
   private final PeerState state;
   private final CommandAdmission admission;
+  private final ReadabilityCheck readability;
+  private final Supplier<Optional<PeerId>> currentSuccessor;
   private final Term term;
   private final Replicator replicator;
   private final PendingReplies pending;
@@ -48,8 +52,12 @@ public final class LeaderCommands {
       PeerContext context,
       PeerState state,
       CommandAdmission admission,
+      ReadabilityCheck readability,
       DecodedCommands decoded,
-      Replicator replicator) {
+      Replicator replicator,
+      Supplier<Optional<PeerId>> currentSuccessor) {
+    this.readability = readability;
+    this.currentSuccessor = currentSuccessor;
     this.context = context;
     this.decoded = decoded;
     this.state = state;
@@ -96,19 +104,51 @@ public final class LeaderCommands {
       // cheap under overload.
       pending.requireCapacityFor(0);
       var encoded = admission.encode(command);
-      var entry = newEntry.apply(encoded.bytes());
-      var size = entry.payload().size();
-      pending.requireCapacityFor(size);
-      var index = replicator.append(entry);
-      pending.add(index, size, request.replyTo(), reply);
-      if (encoded.readBack() instanceof Command<?> readBack) {
-        decoded.add(index, readBack); // The leader need not deserialize the command again.
+      // Only the application's commands are read back. All members can read the library's own.
+      var copy = encoded.readBack();
+      if (copy == null || readability.passes(encoded.bytes(), copy.getClass())) {
+        appendEncoded(request, encoded, newEntry, reply);
+      } else {
+        readability.requireCapacityFor(encoded.bytes().size());
+        readability.hold(
+            encoded.bytes(),
+            copy.getClass(),
+            refusal ->
+                refusal.ifPresentOrElse(
+                    it -> refuse(request, it),
+                    () -> appendHeld(request, encoded, newEntry, reply)));
       }
-      context.metrics().proposed(size);
     } catch (RaftException refusal) {
-      refusalReporter.add(refusal);
-      request.replyTo().tell(StatusReply.error(refusal));
+      refuse(request, refusal);
     }
+  }
+
+  private void appendHeld(
+      Request<?> request, Encoded encoded, Function<Bytes, LogEntry> newEntry, ReplyFactory reply) {
+    try {
+      admission.requireAccepting(currentSuccessor.get());
+      appendEncoded(request, encoded, newEntry, reply);
+    } catch (RaftException refusal) {
+      refuse(request, refusal);
+    }
+  }
+
+  private void appendEncoded(
+      Request<?> request, Encoded encoded, Function<Bytes, LogEntry> newEntry, ReplyFactory reply) {
+    var entry = newEntry.apply(encoded.bytes());
+    var size = entry.payload().size();
+    pending.requireCapacityFor(size);
+    var index = replicator.append(entry);
+    pending.add(index, size, request.replyTo(), reply);
+    if (encoded.readBack() instanceof Command<?> readBack) {
+      decoded.add(index, readBack); // The leader need not deserialize the command again.
+    }
+    context.metrics().proposed(size);
+  }
+
+  private void refuse(Request<?> request, RaftException refusal) {
+    refusalReporter.add(refusal);
+    request.replyTo().tell(StatusReply.error(refusal));
   }
 
   /** Sends the result of an applied entry to the client that waits for it, if there is one. */
@@ -179,6 +219,10 @@ public final class LeaderCommands {
     return admission;
   }
 
+  public ReadabilityCheck readability() {
+    return readability;
+  }
+
   public RefusalReporter refusalReporter() {
     return refusalReporter;
   }
@@ -189,6 +233,7 @@ public final class LeaderCommands {
    */
   public void abandon() {
     decoded.clear();
+    readability.abandon();
     pending.abandon(
         new OutcomeUnknown(
             state.id() + " no longer leads term " + term + ". The command may still take effect."));

@@ -43,7 +43,6 @@ public record LeaderParts(
             peer.applyRetry(),
             peer.snapshots(),
             peer.stateFault());
-    var commands = new LeaderCommands(context, state, admission, applier.decoded(), replicator);
     var successors = new TransferTargets(context, state, contact, replicator, heartbeats, features);
     var transfer =
         new LeadershipTransfer(
@@ -56,6 +55,23 @@ public record LeaderParts(
             peer.transferReply(),
             replicator,
             successors);
+    var readability =
+        new ReadabilityCheck(
+            context,
+            state,
+            outbox,
+            contact,
+            replicator.followers(),
+            () -> applier.runtime().formatVersion());
+    var commands =
+        new LeaderCommands(
+            context,
+            state,
+            admission,
+            readability,
+            applier.decoded(),
+            replicator,
+            transfer::successor);
     return new LeaderParts(
         replicator,
         heartbeats,

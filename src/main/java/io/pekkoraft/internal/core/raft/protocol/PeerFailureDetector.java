@@ -40,6 +40,11 @@ public interface PeerFailureDetector {
    */
   OptionalLong uid(PeerId peer);
 
+  /** Returns true if the peer is on another node, which may run another release. */
+  default boolean isOnOtherNode(PeerId peer) {
+    return false;
+  }
+
   /**
    * Sends a {@link PeerDown} to {@code self} when {@code peer} is known to have stopped running
    * with this uid. If that is already known, the message is sent immediately. A peer on another

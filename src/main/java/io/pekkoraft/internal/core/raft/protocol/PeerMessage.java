@@ -7,12 +7,14 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.StateFingerprint;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotAck;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -267,6 +269,23 @@ public sealed interface PeerMessage extends RaftMessage {
    * Asks the leader to transfer leadership to the sender, from which the group is to be repaired.
    */
   record LeadershipRequest(PeerId from, Term term) implements FromMember {}
+
+  /**
+   * Asks whether the receiver's release of the application can deserialize commands that the leader
+   * has not appended yet. Needs format version 10.
+   */
+  record ReadabilityRequest(PeerId from, Term term, long number, List<Bytes> commands)
+      implements PeerMessage {}
+
+  /**
+   * The reply to the {@link ReadabilityRequest} with the same {@code number}.
+   *
+   * @param shapes for each command, the hash of its class's declaration on the sender's node, or
+   *     empty if the sender cannot deserialize the command. An empty list means that the sender has
+   *     no objection, because it applies no commands anyway
+   */
+  record ReadabilityReply(PeerId from, Term term, long number, List<Optional<Long>> shapes)
+      implements FromMember {}
 
   /** What a follower of release 0.4.0 sends instead of a {@link StateReport}. It is ignored. */
   record StateDigestReply(PeerId from, Term term, LogIndex index, long digest)

@@ -1,13 +1,16 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import io.pekkoraft.Command;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.digest.StateDigest;
 import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import java.io.IOException;
@@ -103,6 +106,35 @@ public final class PekkoCommandCodec implements CommandCodec {
     return ApplicationCode.call(() ->
         RoundTrip.changeOfTimer(
             serialization.findSerializerFor(command), command, encoded.readBack()));
+  }
+
+  @Override
+  public Bytes headerOf(Bytes payload) {
+    if (payload.size() == 0) {
+      return payload;
+    }
+    var in = payload.buffer();
+    var manifestBytes = Short.toUnsignedInt(in.getShort(in.position() + Integer.BYTES));
+    return new Bytes(
+        payload.array(), payload.offset(), Integer.BYTES + Short.BYTES + manifestBytes);
+  }
+
+  @Override
+  public Optional<Long> shapeOf(Bytes payload) {
+    try {
+      return Optional.of(decode(payload)).filter(Command.class::isInstance).map(this::shapeOfClass);
+    } catch (ApplicationFailure e) {
+      return Optional.empty();
+    }
+  }
+
+  private long shapeOfClass(Object command) {
+    try {
+      return ApplicationCode.call(() -> StateDigest.shapeOf(serialization, command));
+    } catch (ApplicationFailure e) {
+      // A class that resists reflection, or that has lost its binding, is readable all the same.
+      return 0;
+    }
   }
 
   /**

@@ -64,6 +64,8 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("state-digest-reply/1", PeerMessage.StateDigestReply.class),
           Map.entry("state-report/1", PeerMessage.StateReport.class),
           Map.entry("leadership-request/1", PeerMessage.LeadershipRequest.class),
+          Map.entry("readability-request/1", PeerMessage.ReadabilityRequest.class),
+          Map.entry("readability-reply/1", PeerMessage.ReadabilityReply.class),
           Map.entry("avoid-as-leader/1", PeerMessage.AvoidAsLeader.class),
           Map.entry("disk-nearly-full/1", PeerMessage.DiskNearlyFull.class),
           Map.entry("install-snapshot/1", PeerMessage.InstallSnapshot.class),

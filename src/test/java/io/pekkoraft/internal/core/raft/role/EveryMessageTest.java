@@ -130,6 +130,8 @@ class EveryMessageTest {
         new PeerMessage.StateReport(
             P2, TERM, incarnationOf(P2), LogIndex.of(1), StateFingerprint.of(7)),
         new PeerMessage.LeadershipRequest(P2, TERM),
+        new PeerMessage.ReadabilityRequest(P2, TERM, 1, List.of(Bytes.EMPTY)),
+        new PeerMessage.ReadabilityReply(P2, TERM, 1, List.of()),
         new SnapshotProgress.FingerprintLoaded(Optional.empty()),
         new SelfMessage.SaveFingerprint(),
         new SelfMessage.CheckStateRepair(),

@@ -41,9 +41,11 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
@@ -62,6 +64,7 @@ public final class PeerUnderTest {
   public static final long UID = 1;
 
   private final Set<PeerId> stoppedPeers = new TreeSet<>();
+  private final Map<PeerId, Long> uidsOfOtherNodes = new TreeMap<>();
 
   /** The peers that a replica move is adding to the group or removing from it. */
   private final Set<PeerId> moving = new TreeSet<>();
@@ -145,7 +148,14 @@ public final class PeerUnderTest {
   private final class FailureDetector implements PeerFailureDetector {
     @Override
     public OptionalLong uid(PeerId peer) {
-      return stoppedPeers.contains(peer) ? OptionalLong.empty() : OptionalLong.of(UID);
+      return stoppedPeers.contains(peer)
+          ? OptionalLong.empty()
+          : OptionalLong.of(uidsOfOtherNodes.getOrDefault(peer, UID));
+    }
+
+    @Override
+    public boolean isOnOtherNode(PeerId peer) {
+      return uidsOfOtherNodes.containsKey(peer);
     }
 
     @Override
@@ -299,6 +309,12 @@ public final class PeerUnderTest {
       heartbeats();
       receives(replies);
     }
+  }
+
+  /** Puts a peer on a node of its own, or restarts that node. */
+  public void seesNodeStart(PeerId other) {
+    stoppedPeers.remove(other);
+    uidsOfOtherNodes.merge(other, UID, Long::sum);
   }
 
   public void winsPreVote() {

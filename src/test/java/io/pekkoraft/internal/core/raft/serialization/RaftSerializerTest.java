@@ -135,6 +135,8 @@ class RaftSerializerTest {
             LogIndex.of(70_002),
             new StateFingerprint(-7, Map.of(-3L, 4L), Map.of(5L, -6L))),
         new PeerMessage.LeadershipRequest(P1, TERM),
+        new PeerMessage.ReadabilityRequest(P1, TERM, 3, List.of(Bytes.wrap(new byte[] {1, 2}))),
+        new PeerMessage.ReadabilityReply(P1, TERM, 3, List.of(Optional.of(-7L), Optional.empty())),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),

@@ -81,6 +81,24 @@ public interface CommandCodec {
     return Optional.empty();
   }
 
+  /** Returns the part of a serialized command that names its serializer and its class. */
+  default Bytes headerOf(Bytes payload) {
+    return Bytes.EMPTY;
+  }
+
+  /**
+   * Returns a hash of the declaration of a serialized command's class, including the enum constants
+   * and subtypes that the command may contain, or empty if the command cannot be deserialized.
+   */
+  default Optional<Long> shapeOf(Bytes payload) {
+    try {
+      decode(payload);
+      return Optional.of(0L);
+    } catch (ApplicationFailure e) {
+      return Optional.empty();
+    }
+  }
+
   /**
    * Returns a codec that encodes exactly as release 0.3.0 of this library did: it writes {@code
    * CborSerializable} values with Pekko's {@code jackson-cbor} serializer, and requires a

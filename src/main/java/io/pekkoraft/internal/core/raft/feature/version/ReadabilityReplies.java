@@ -1,0 +1,36 @@
+package io.pekkoraft.internal.core.raft.feature.version;
+
+import io.pekkoraft.internal.core.raft.leader.ReadabilityCheck;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityReply;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityRequest;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Answers the leader's {@link ReadabilityCheck}.
+ *
+ * @param isOutdated true if this peer was rolled back behind the version in effect. It then applies
+ *     nothing, and must not keep the other members from using that version's commands
+ */
+public record ReadabilityReplies(
+    PeerState state, Outbox outbox, CommandCodec codec, BooleanSupplier isOutdated)
+    implements PeerFeature {
+  @Override
+  public void addHandlers(Handlers handlers) {
+    handlers.add(ReadabilityRequest.class, this::onRequest);
+  }
+
+  private void onRequest(ReadabilityRequest request) {
+    List<Optional<Long>> shapes =
+        isOutdated.getAsBoolean()
+            ? List.of()
+            : request.commands().stream().map(codec::shapeOf).toList();
+    outbox.sendNow(
+        request.from(), new ReadabilityReply(state.id(), state.term(), request.number(), shapes));
+  }
+}

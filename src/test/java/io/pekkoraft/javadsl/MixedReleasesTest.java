@@ -1,0 +1,147 @@
+package io.pekkoraft.javadsl;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.StateMachine;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs two releases of an application on real nodes. */
+@FullTier
+class MixedReleasesTest {
+  private static final String SETTINGS =
+      """
+      pekko-raft {
+        election-timeout { min = 2s, max = 4s }
+        leadership.disk-timeout = 20s
+        leadership.priorities { new = 2 }
+        node.unreachable-after = 10s
+        client.timeout = 60s
+      }
+      """;
+
+  private static final String BOTH_RELEASES =
+      """
+      package shop;
+      import io.pekkoraft.*;
+      public class Commands {
+        public sealed interface Op {}
+        public record Put(Color color) implements Op {}
+        public record Txn(java.util.List<Op> ops) implements Command<Long>, CborSerializable {}
+        static Txn txn(Op op) { return new Txn(java.util.List.of(op)); }
+        public static Object known() { return txn(new Put(Color.RED)); }
+      """;
+
+  private static final String OLD_RELEASE = "public enum Color { RED } }";
+
+  private static final String NEW_RELEASE =
+      """
+        public enum Color { RED, BLUE }
+        public record Move() implements Op {}
+        public record Touch() implements Command<Long>, CborSerializable {}
+        public static Object newConstant() { return txn(new Put(Color.BLUE)); }
+        public static Object newSubtype() { return txn(new Move()); }
+        public static Object newClass() { return new Touch(); }
+      }
+      """;
+
+  private static final class Counter extends StateMachine<Long> {
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return (_, count, _) -> Effect().persist(count + 1).thenReply(count + 1);
+    }
+  }
+
+  @Test
+  @DisplayName("a new class, subtype or enum constant is refused until the old member is removed")
+  void onlyTheLeaderIsNew(@TempDir Path directory) throws Exception {
+    try (var newer = compile(directory.resolve("new"), NEW_RELEASE);
+        var older = compile(directory.resolve("old"), OLD_RELEASE);
+        var nodes = new ConnectedNodes(SETTINGS)) {
+      start(nodes, "new", newer);
+      start(nodes, "old", older);
+      var group = spawn(nodes, "new");
+      spawn(nodes, "old");
+      var leader = PeerId.of("new");
+      awaitUntil(
+          () -> await(group.admin().leader()).map(it -> it.id()).equals(Optional.of(leader)));
+      var client = RaftClient.start(group);
+
+      var count = 0L;
+      for (var name : List.of("newConstant", "newSubtype", "newClass")) {
+        assertThat(await(client.propose(command(newer, "known")))).isEqualTo(++count);
+        assertThatThrownBy(() -> await(client.propose(command(newer, name))), name)
+            .hasCauseInstanceOf(CommandRefused.class)
+            .hasMessageContaining("[old]");
+      }
+
+      await(group.admin().changeMembership(await(group.admin().members()).change().remove("old")));
+      assertThat(await(client.propose(command(newer, "newSubtype")))).isEqualTo(count + 1);
+    }
+  }
+
+  private static void start(ConnectedNodes nodes, String id, ClassLoader release) {
+    var thread = Thread.currentThread();
+    var before = thread.getContextClassLoader();
+    thread.setContextClassLoader(release);
+    try {
+      nodes.start(PeerId.of(id), FreePorts.next());
+    } finally {
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  private static RaftGroup spawn(ConnectedNodes nodes, String id) {
+    var system = nodes.system(id);
+    return RaftGroup.spawn(
+        system,
+        "shop",
+        PeerId.of(id),
+        nodes.addresses(),
+        Counter::new,
+        RaftSettings.create(system));
+  }
+
+  @SuppressWarnings("unchecked")
+  private static Command<Long> command(ClassLoader release, String name) throws Exception {
+    return (Command<Long>) release.loadClass("shop.Commands").getMethod(name).invoke(null);
+  }
+
+  private static URLClassLoader compile(Path directory, String rest) throws Exception {
+    var source = Files.createDirectories(directory).resolve("Commands.java");
+    Files.writeString(source, BOTH_RELEASES + rest);
+    var library =
+        Path.of(CborSerializable.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    var options =
+        Stream.of("-proc:none", "-cp", library, "-d", directory, source).map(Object::toString);
+    var compiler = ToolProvider.getSystemJavaCompiler();
+    assertThat(compiler.run(null, null, null, options.toArray(String[]::new))).isZero();
+    return new URLClassLoader(
+        new URL[] {directory.toUri().toURL()}, CborSerializable.class.getClassLoader());
+  }
+}
