@@ -19,6 +19,7 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.AddressChanges;
 import io.pekkoraft.internal.core.group.CatchUpWait;
 import io.pekkoraft.internal.core.group.CertificateExpiry;
 import io.pekkoraft.internal.core.group.ExplanationCollector;
@@ -49,6 +50,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
@@ -155,6 +157,25 @@ public final class RaftAdmin {
     requireNotPlaced();
     return router.askWithTimeout(
         InternalLimits.CHANGE_TIMEOUT, replyTo -> new ChangeMembership(change, replyTo));
+  }
+
+  /**
+   * Tells the group that the node of a peer has another address. Stop the peer first, and call this
+   * method on any node but the peer's own. No quorum is needed. The members store the address, pass
+   * it on to members that were down and to clients, and prefer it to the map that was passed to
+   * {@link RaftGroup}. The call is safe to repeat.
+   *
+   * @return a future with the peers whose nodes have stored the address, which are those that
+   *     answer. If it fails with {@link RaftException.ChangeRefused}, nothing has changed
+   * @throws IllegalArgumentException if the address lacks a host or a valid port
+   * @throws IllegalStateException if this is a machine group that was obtained from {@code
+   *     ClusterRaft}, whose nodes are found at any address
+   */
+  public CompletionStage<SortedSet<PeerId>> changeAddress(PeerId peer, Address address) {
+    requireNonNull(peer, "peer must not be null");
+    requireNonNull(address, "address must not be null");
+    requireNotPlaced();
+    return AddressChanges.change(peers, peer, address, settings.client().timeout());
   }
 
   /**

@@ -15,6 +15,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.group.AddressChanges;
 import io.pekkoraft.internal.core.group.GroupDeletion;
 import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupNames;
@@ -404,6 +405,7 @@ public final class RaftGroup {
         system, name, self, PeerId.sorted(nodes.keySet()), settings.values());
     requireCanSpawn(system, name, Set.of(self), machine, settings);
     PeerRegistry.get(system).useNodes(name, nodes);
+    AddressChanges.load(system, name, self, nodes, settings.values());
   }
 
   private static void requireCanSpawn(

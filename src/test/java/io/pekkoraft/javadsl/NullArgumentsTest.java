@@ -21,6 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.AutoClose;
@@ -47,6 +48,7 @@ class NullArgumentsTest {
           Map.entry(ActorSystem.class, kit.system()),
           Map.entry(String.class, "group"),
           Map.entry(PeerId.class, PeerId.of("p1")),
+          Map.entry(Address.class, new Address("raft", "shop", "127.0.0.1", 1)),
           Map.entry(Set.class, PEERS),
           Map.entry(Map.class, Map.of()),
           Map.entry(Supplier.class, (Supplier<?>) SumMachine::new),

@@ -42,6 +42,7 @@ final class CtlCommand extends HttpCommand {
               MembershipCommands.Add.class,
               MembershipCommands.Remove.class,
               MembershipCommands.Promote.class,
+              SetAddressCommand.class,
               PeerCommands.Transfer.class,
               PeerCommands.TakeSnapshot.class),
           new CommandGroup("Restart and upgrade", MayStopCommand.class, UpgradeCommand.class),

@@ -50,7 +50,8 @@ abstract class HttpCommand extends CliCommand {
       scope = ScopeType.INHERIT,
       description =
           "Time to wait for each node, in seconds. Default: 10, but 30 for snapshot, skip-entry and"
-              + " changes of the placement, and 75 for membership changes and repair-state.")
+              + " changes of the placement, and 75 for membership changes, set-address and"
+              + " repair-state.")
   private Long timeoutSeconds;
 
   @Option(

@@ -178,6 +178,7 @@ public final class GroupDeletion {
   }
 
   private Done finish() {
+    AddressChanges.delete(system, group, settings);
     marker.finish();
     if (PeerStorage.usesEmbeddedJournal(settings)) {
       WalExtension.freeSpace(system);

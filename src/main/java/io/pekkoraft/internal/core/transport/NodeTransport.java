@@ -93,6 +93,12 @@ public interface NodeTransport {
     return true;
   }
 
+  /** Explains, in full sentences, what to check if a node does not answer this node's pings. */
+  default String whyUnreachable(Address node) {
+    return "Check that it is running and can be reached. If that node does not know this node's"
+        + " address, that node needs pekko-raft.node.accept-newcomers = on.";
+  }
+
   /** Sets the {@link NodeFormats#active} version that this node reports to other nodes. */
   default void advertise(int activeFormat) {}
 

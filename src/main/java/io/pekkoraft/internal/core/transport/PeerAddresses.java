@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -35,12 +36,16 @@ import org.apache.pekko.actor.Address;
  * The node of a listed or announced peer may send requests to any group. A node that is known only
  * through a discovered peer may normally send requests only to that peer's group.
  *
+ * <p>A {@linkplain #useChanges changed address} takes precedence over all three sources. A listed
+ * peer remains listed at its changed address, and any other peer counts as discovered there.
+ *
  * <p>A locator can also list <em>clients</em>: nodes that may send requests even if they run no
  * peers. A client becomes <em>active</em> with its first message, and is then among the nodes that
  * the failure detector pings, for as long as a locator lists it.
  */
 public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, Map<PeerId, Address>> changed = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerKey, Address> announced = new ConcurrentHashMap<>();
 
   /**
@@ -74,17 +79,93 @@ public final class PeerAddresses {
   private volatile Map<String, Address> nodes = Map.of();
 
   public synchronized void useLocator(String group, PeerLocator locator) {
-    var previous = locatorsByGroup.put(group, locator);
-    if (previous != null || !locators.contains(locator)) {
+    var changes = changedIn(group);
+    var used = changes.isEmpty() ? locator : new ChangedLocator(group, locator, changes);
+    var previous = locatorsByGroup.put(group, used);
+    if (previous != null || !locators.contains(used)) {
       locators = Set.copyOf(locatorsByGroup.values());
       refresh();
     }
+  }
+
+  /** A group's fixed map, in which some addresses are replaced. */
+  private record ChangedLocator(String group, PeerLocator original, Map<PeerId, Address> changes)
+      implements PeerLocator {
+    @Override
+    public Optional<Address> of(String name, PeerId peer) {
+      return original.of(name, peer).map(listed -> changes.getOrDefault(peer, listed));
+    }
+
+    @Override
+    public SortedSet<PeerId> peers(String name) {
+      return original.peers(name);
+    }
+
+    @Override
+    public Set<Address> nodes() {
+      var nodes = new LinkedHashSet<Address>();
+      peers(group).forEach(peer -> of(group, peer).ifPresent(nodes::add));
+      return nodes;
+    }
+  }
+
+  /** Sets the changed addresses of a group that has a fixed map, in place of any earlier ones. */
+  public synchronized void useChanges(String group, Map<PeerId, Address> changes) {
+    var locator = locatorsByGroup.get(group);
+    if (locator == null || changes.equals(changedIn(group))) {
+      return;
+    }
+    changed.put(group, Map.copyOf(changes));
+    changes.forEach((peer, node) -> {
+      if (isUnlisted(group, peer)) {
+        announced.computeIfPresent(
+            new PeerKey(group, peer), (_, it) -> it.equals(node) ? it : null);
+        discovered.computeIfAbsent(group, _ -> new ConcurrentHashMap<>()).put(peer, node);
+      }
+    });
+    useLocator(group, locator instanceof ChangedLocator it ? it.original() : locator);
+  }
+
+  /** Like {@link #of}, but also returns the changed address of a former member. */
+  public Optional<Address> expected(String group, PeerId peer) {
+    return of(group, peer).or(() -> Optional.ofNullable(changedIn(group).get(peer)));
+  }
+
+  private Map<PeerId, Address> changedIn(String group) {
+    return changed.getOrDefault(group, Map.of());
+  }
+
+  /**
+   * Replaces the addresses of listed peers with those that a member has reported, if the known
+   * address is unreachable or now belongs to another member. Only a node without a peer of the
+   * group may do this. A member could otherwise lose a correct address to an outdated report, and
+   * then reject the messages of that peer.
+   *
+   * @return the peers whose addresses were replaced
+   */
+  public synchronized SortedSet<PeerId> followMembers(
+      String group, Map<PeerId, Address> members, Predicate<Address> isReachable) {
+    var changes = new HashMap<>(changedIn(group));
+    var moved = new TreeSet<PeerId>();
+    members.forEach((peer, node) -> {
+      if (!isUnlisted(group, peer)
+          && of(group, peer)
+              .filter(known -> !known.equals(node))
+              .filter(known -> !isReachable.test(known) || members.containsValue(known))
+              .isPresent()) {
+        changes.put(peer, node);
+        moved.add(peer);
+      }
+    });
+    useChanges(group, changes);
+    return moved;
   }
 
   /** Removes the locator and all addresses of a group that has been deleted. */
   public synchronized void forget(String group) {
     locatorsByGroup.remove(group);
     discovered.remove(group);
+    changed.remove(group);
     announced.keySet().removeIf(peer -> peer.group().equals(group));
     recentlyAnnounced.removeIf(peer -> peer.group().equals(group));
     locators = Set.copyOf(locatorsByGroup.values());
@@ -126,6 +207,10 @@ public final class PeerAddresses {
     return of(group, peer).filter(known -> !known.equals(node)).filter(isReachable).isEmpty();
   }
 
+  private boolean contradictsChange(String group, PeerId peer, Address node) {
+    return !changedIn(group).getOrDefault(peer, node).equals(node);
+  }
+
   /**
    * Records the address of a discovered member, as reported by another node of the group. The
    * report is ignored if the locator lists the peer, if the peer is known to run on a different
@@ -136,6 +221,7 @@ public final class PeerAddresses {
   public synchronized boolean recordMember(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
     if (!isUnlisted(group, peer)
+        || contradictsChange(group, peer, node)
         || !mayRunOn(group, peer, node, isReachable)
         || discoveredIn(group).size() >= 2 * Configuration.MAX_PEERS) {
       return false;
@@ -180,6 +266,9 @@ public final class PeerAddresses {
    */
   public boolean recordAnnouncement(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
+    if (contradictsChange(group, peer, node)) {
+      return false;
+    }
     var peerKey = new PeerKey(group, peer);
     var previous = announced.get(peerKey);
     var isAccepted =

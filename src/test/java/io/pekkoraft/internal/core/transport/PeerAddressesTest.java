@@ -39,6 +39,41 @@ class PeerAddressesTest {
   }
 
   @Test
+  @DisplayName("a changed address replaces the former one, and no report or announcement undoes it")
+  void changedAddress() {
+    var listed = PeerId.of("p1");
+    var later = PeerId.of("p9");
+    var moved = new Address("raft", "shop", "127.0.0.1", 1);
+    var laterMoved = new Address("raft", "shop", "127.0.0.1", 9);
+    peerAddresses.useLocator("kv", PeerLocator.of(Map.of(listed, PEER_NODE)));
+    peerAddresses.recordAnnouncement("kv", later, CLIENT_NODE, ALL_REACHABLE);
+
+    peerAddresses.useChanges("kv", Map.of(listed, moved, later, laterMoved));
+    assertThat(peerAddresses.recordMember("kv", later, CLIENT_NODE, NONE_REACHABLE)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", later, CLIENT_NODE, NONE_REACHABLE))
+        .isFalse();
+
+    assertThat(peerAddresses.of("kv", listed)).contains(moved);
+    assertThat(peerAddresses.of("kv", later)).contains(laterMoved);
+    assertThat(peerAddresses.nodes()).containsExactlyInAnyOrder(moved, laterMoved);
+    assertThat(peerAddresses.node(laterMoved.toString())).as("not for other groups").isEmpty();
+  }
+
+  @Test
+  @DisplayName("a client follows a listed member only if the known address is dead or reassigned")
+  void followsMembers() {
+    var p1 = PeerId.of("p1");
+    peerAddresses.useLocator("kv", PeerLocator.of(Map.of(p1, PEER_NODE)));
+
+    assertThat(peerAddresses.followMembers("kv", Map.of(p1, CLIENT_NODE), ALL_REACHABLE)).isEmpty();
+    peerAddresses.followMembers("kv", Map.of(p1, CLIENT_NODE), NONE_REACHABLE);
+    assertThat(peerAddresses.of("kv", p1)).contains(CLIENT_NODE);
+    peerAddresses.followMembers(
+        "kv", Map.of(p1, PEER_NODE, PeerId.of("p2"), CLIENT_NODE), ALL_REACHABLE);
+    assertThat(peerAddresses.of("kv", p1)).contains(PEER_NODE);
+  }
+
+  @Test
   @DisplayName(
       "a node without peers is known from its first message until the locator no longer lists it")
   void knowsClientNodeWhileListed() {

@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link Placement} for a node of a Pekko Cluster. It places the replicas of event
@@ -103,6 +104,14 @@ public final class ClusterPlacement implements Placement {
     if (mismatch.isPresent()) {
       throw new IllegalArgumentException(mismatch.get());
     }
+    var known =
+        directory.flatMap(PlacementStorage::saved).stream()
+            .flatMap(saved -> saved.table().dataDirs().values().stream())
+            .flatMap(dataDir -> dataDir.lastAddress().stream())
+            .distinct()
+            .toList();
+    SeedNodes.warningAfterGrowth(cluster.seedNodes(), system.address(), known)
+        .ifPresent(LoggerFactory.getLogger(SeedNodes.class)::warn);
     this.knownPlacement = new KnownPlacement();
     Placement.governFormats(
         system,

@@ -8,6 +8,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import io.pekkoraft.internal.ops.adminapi.GroupApi;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupExplanation;
@@ -37,6 +38,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -51,6 +53,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   GET  /raft/explain      explains why peers are making no progress
  *   GET  /raft/members      returns the members of the group and the version of the configuration
  *   POST /raft/members      changes the members
+ *   POST /raft/address      changes the address of a peer
  *   POST /raft/transfer     transfers leadership
  *   POST /raft/snapshot     makes one peer, or all peers that respond, take a snapshot
  *   POST /raft/skip-entry   makes all peers skip a command that none of them can apply
@@ -137,6 +140,8 @@ public final class RaftRoutes extends AdminDirectives {
                             // own timeout.
                             withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
                 new UpgradeRoute(this::plainGroups).route(),
+                path(
+                    "address", () -> withoutRequestTimeout(() -> adminAction(this::changeAddress))),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),
                 path(
@@ -290,6 +295,23 @@ public final class RaftRoutes extends AdminDirectives {
       }
     }
     return spawned;
+  }
+
+  private CompletionStage<?> changeAddress(HttpRequest request) {
+    var admin = selectedGroup(request);
+    if (isPlaced.test(admin.name())) {
+      throw new ProblemException(
+          HttpProblem.UNPROCESSABLE_CONTENT,
+          "The cluster finds the nodes of " + admin.name() + " at any address. Start the node.");
+    }
+    var body = JsonBody.of(request, GroupApi.AddressRequest.class);
+    Address address;
+    try {
+      address = NodeAddress.parse(body.address());
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.badRequest(e.getMessage());
+    }
+    return admin.changeAddress(body.peer(), address).thenApply(GroupApi.AddressChanged::new);
   }
 
   private CompletionStage<?> transfer(HttpRequest request) {

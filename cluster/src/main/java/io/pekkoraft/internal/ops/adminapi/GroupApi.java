@@ -47,6 +47,12 @@ public interface GroupApi {
 
   record Transferred(PeerId to) {}
 
+  /** A request to record that a peer of a plain group runs on the node {@code address}. */
+  record AddressRequest(PeerId peer, String address) {}
+
+  /** The peers whose nodes have stored a changed address. */
+  record AddressChanged(SortedSet<PeerId> storedBy) {}
+
   /** The format versions of a node's plain groups, by group name. */
   record GroupFormats(SortedMap<String, FormatStatus> groups) {
     /** Returns why the first group that is not ready cannot be finalized now. */

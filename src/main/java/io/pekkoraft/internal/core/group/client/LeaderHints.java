@@ -58,9 +58,8 @@ final class LeaderHints {
    */
   String cause(List<PeerId> peers) {
     if (peers.stream().allMatch(peer -> transport.whyUnreachable(peer).isPresent())) {
-      return "None of the peers runs in this actor system or on a reachable node. If this node runs"
-          + " no peer of the group, the peers' nodes may need"
-          + " pekko-raft.node.accept-newcomers = on.";
+      return "None of the peers runs in this actor system or on a reachable node."
+          + firstUnreachable(peers);
     }
     return namedBy.entrySet().stream()
         .filter(hint -> transport.whyUnreachable(hint.getKey()).isEmpty())
@@ -68,7 +67,15 @@ final class LeaderHints {
         .findFirst()
         .or(this::versionMismatch)
         .or(() -> quarantines.values().stream().findFirst())
-        .orElse("Check that a quorum of the peers is running.");
+        .orElse("Check that a quorum of the peers is running." + firstUnreachable(peers));
+  }
+
+  private String firstUnreachable(List<PeerId> peers) {
+    return peers.stream()
+        .flatMap(peer -> transport.whyUnreachable(peer).stream())
+        .findFirst()
+        .map(why -> " " + why)
+        .orElse("");
   }
 
   /**

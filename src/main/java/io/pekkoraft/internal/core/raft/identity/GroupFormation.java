@@ -521,7 +521,8 @@ public final class GroupFormation {
         : "waits for "
             + missing
             + ": a group is bootstrapped when all of its founding members answer. Start the missing"
-            + " members. If they are already running, compare the node addresses on all nodes";
+            + " members. If they are already running, check that no firewall blocks their Raft"
+            + " ports, and compare the node addresses on all nodes";
   }
 
   /**

@@ -16,6 +16,7 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.core.transport.NodeMessage.ServiceMessage;
 import io.pekkoraft.internal.core.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.core.transport.PeerAddresses;
+import io.pekkoraft.internal.core.transport.PeerKey;
 import io.pekkoraft.internal.core.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
 import io.pekkoraft.internal.core.transport.liveness.NodeFailureDetector;
 import io.pekkoraft.internal.core.transport.request.InboundRequests;
@@ -23,6 +24,7 @@ import io.pekkoraft.internal.core.transport.request.OutboundRequests;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
@@ -61,6 +63,7 @@ final class InboundMessageHandler {
   private final DropCounters dropCounters;
   private final boolean acceptNewcomers;
   private final Map<String, Consumer<byte[]>> listeners = new ConcurrentHashMap<>();
+  private volatile BiConsumer<PeerKey, String> onRejectedPeer = (_, _) -> {};
   private volatile LocalPeers peers = LocalPeers.NONE;
 
   /**
@@ -89,6 +92,14 @@ final class InboundMessageHandler {
 
   void listen(String service, Consumer<byte[]> listener) {
     listeners.put(service, listener);
+  }
+
+  /**
+   * Sets the listener for a peer whose message or announcement was not accepted. It also receives
+   * the sender's address, and is called for a repeated announcement of a known address too.
+   */
+  void reportRejectedPeersTo(BiConsumer<PeerKey, String> listener) {
+    onRejectedPeer = listener;
   }
 
   void serve(LocalPeers local) {
@@ -171,8 +182,8 @@ final class InboundMessageHandler {
    * Returns true if the node of a discovered member may send this message. Such a node is known
    * only because another node of its group has reported it. To pass this check, a client request
    * must therefore be for that group, and a message to a service must be a request to {@link
-   * PeerDiscovery} about that group. All other kinds of message pass this check. Messages between
-   * peers are validated by {@link #accepts} instead.
+   * PeerDiscovery} or {@link AddressExchange} about that group. All other kinds of message pass
+   * this check. Messages between peers are validated by {@link #accepts} instead.
    */
   private boolean concernsOwnGroup(Address node, NodeMessage message) {
     if (message instanceof ClientRequest request) {
@@ -180,6 +191,7 @@ final class InboundMessageHandler {
     }
     return !(message instanceof ServiceRequest || message instanceof ServiceMessage)
         || PeerDiscovery.groupOf(message)
+            .or(() -> AddressExchange.groupOf(message))
             .filter(group -> peerAddresses.runsDiscoveredMember(node, group))
             .isPresent();
   }
@@ -209,6 +221,9 @@ final class InboundMessageHandler {
 
   private void dropFromUnknownSender(NodeMessage message) {
     dropCounters.recordUnknownSender();
+    if (message instanceof PeerDelivery delivery) {
+      onRejectedPeer.accept(new PeerKey(delivery.group(), delivery.sender()), delivery.from());
+    }
     LOG.debug(
         "Dropped a message from node {}, because this node does not know the sender under that"
             + " address. If the sender belongs to the cluster, let the PeerLocator return its"
@@ -217,11 +232,13 @@ final class InboundMessageHandler {
   }
 
   private void onAnnouncement(PeerAnnouncement announcement) {
+    var peer = new PeerKey(announcement.group(), announcement.peer());
     // Announcements are trusted only with accept-newcomers on, so ignore this one. Count it as
     // dropped if its sender is unknown.
     if (!acceptNewcomers) {
       if (senderOf(announcement).isEmpty()) {
         dropFromUnknownSender(announcement);
+        onRejectedPeer.accept(peer, announcement.from());
       }
       return;
     }
@@ -236,6 +253,8 @@ final class InboundMessageHandler {
           announcement.group(),
           announcement.peer(),
           from);
+    } else {
+      onRejectedPeer.accept(peer, announcement.from());
     }
   }
 

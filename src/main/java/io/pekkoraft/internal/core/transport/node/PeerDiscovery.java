@@ -40,6 +40,9 @@ import org.slf4j.LoggerFactory;
  * <p>Discovery runs even while the application sends no requests. Otherwise an idle client that
  * knows only the nodes n1 to n3 could no longer find the group after n4 to n6 have replaced them.
  *
+ * <p>A node without a peer of the group also follows a listed member to another address. Members
+ * learn of such a move through {@link AddressExchange}, which shares the turns of this class.
+ *
  * <p>A node reports only the members in the Raft configuration of its own peer. It may also know
  * the addresses of peers that are not members, but it does not pass those on.
  */
@@ -58,6 +61,7 @@ final class PeerDiscovery implements NodeService {
 
   private final RaftNode node;
   private final PeerAddresses addresses;
+  private final AddressExchange changes;
   private final Supplier<LocalPeers> localPeers;
   private final Set<String> groups = ConcurrentHashMap.newKeySet();
   private final Queue<Turn> rotation = new ConcurrentLinkedQueue<>();
@@ -87,7 +91,12 @@ final class PeerDiscovery implements NodeService {
 
   record Member(String peer, String node) {}
 
-  PeerDiscovery(RaftNode node, PeerAddresses addresses, Supplier<LocalPeers> localPeers) {
+  PeerDiscovery(
+      RaftNode node,
+      PeerAddresses addresses,
+      AddressExchange changes,
+      Supplier<LocalPeers> localPeers) {
+    this.changes = changes;
     this.node = node;
     this.addresses = addresses;
     this.localPeers = localPeers;
@@ -136,6 +145,7 @@ final class PeerDiscovery implements NodeService {
       return turn;
     }
     var asked = nodes.get((int) (turn.count() % nodes.size()));
+    changes.gossip(group, asked);
     node.call(asked, SERVICE, group.getBytes(UTF_8), TIMEOUT)
         .thenApply(reply -> RaftCbor.read(Bytes.wrap(reply.getValue()), Members.class))
         .thenAccept(members -> record(group, asked, members)); // On failure, the next turn retries.
@@ -160,6 +170,16 @@ final class PeerDiscovery implements NodeService {
         LOG.info("Node {} reports that member {}/{} runs on {}", asked, group, peer, address);
       }
     });
+    if (!changes.isOpen(group)) {
+      for (var peer : addresses.followMembers(group, members, node::isReachable)) {
+        LOG.info(
+            "Node {} reports that member {}/{} has moved to {}",
+            asked,
+            group,
+            peer,
+            members.get(peer));
+      }
+    }
     if (reply.isFromLeader()) {
       addresses.forgetFormerMembers(group, members.keySet(), node::isReachable);
     }
@@ -167,16 +187,7 @@ final class PeerDiscovery implements NodeService {
 
   @Override
   public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
-    return members(new String(content, UTF_8), timeout)
-        .thenApply(members -> StatusReply.success(RaftCbor.write(members)));
-  }
-
-  /** Returns the members in the configuration of the local peer, if there is one. */
-  CompletionStage<Members> members(String group) {
-    return members(group, TIMEOUT);
-  }
-
-  private CompletionStage<Members> members(String group, Duration timeout) {
+    var group = new String(content, UTF_8);
     return addresses.peersOf(group).stream()
         .flatMap(peer ->
             localPeers
@@ -185,7 +196,8 @@ final class PeerDiscovery implements NodeService {
                 .stream())
         .findFirst()
         .map(status -> status.thenApply(it -> membersOf(group, (RaftStatus) it)))
-        .orElse(CompletableFuture.completedStage(new Members(0, false, List.of())));
+        .orElse(CompletableFuture.completedStage(new Members(0, false, List.of())))
+        .thenApply(members -> StatusReply.success(RaftCbor.write(members)));
   }
 
   private Members membersOf(String group, RaftStatus status) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.core.transport.node;
 
-import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
@@ -43,10 +42,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -65,6 +62,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -101,7 +99,6 @@ public final class RaftNode implements Extension {
    */
   private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
-  private final Config config;
   private final Scheduler scheduler;
   private final ExecutionContextExecutor dispatcher;
   private final Address address;
@@ -120,10 +117,11 @@ public final class RaftNode implements Extension {
   private final DropCounters dropCounters = new DropCounters();
   private final InboundMessageHandler inboundMessageHandler;
   private final PeerDiscovery peerDiscovery;
+  private final AddressExchange addressExchange;
+  private final RejectedPeers rejectedPeers = new RejectedPeers();
   private volatile LocalPeers localPeers = LocalPeers.NONE;
 
   private RaftNode(ActorSystem<?> system) {
-    this.config = system.settings().config();
     this.scheduler = system.scheduler();
     this.clock = LogicalClock.get(system);
     this.systemClock = SystemClock.of(system);
@@ -163,7 +161,12 @@ public final class RaftNode implements Extension {
             nodeTransport::send,
             nodeTransport.maxContentBytes(),
             flush -> scheduleOnce(NodeSettings.HEARTBEAT_WAIT, flush));
-    this.peerDiscovery = new PeerDiscovery(this, peerAddresses, () -> localPeers);
+    this.addressExchange =
+        new AddressExchange(
+            this, peerAddresses, () -> localPeers, RaftDispatchers.blocking(system));
+    this.peerDiscovery = new PeerDiscovery(this, peerAddresses, addressExchange, () -> localPeers);
+    inboundMessageHandler.reportRejectedPeersTo(this::onRejectedPeer);
+    inboundRequests.serve(AddressExchange.SERVICE, addressExchange);
     inboundRequests.serve(PeerDiscovery.SERVICE, peerDiscovery);
     nodeFailureDetector.subscribe(this::onNodeEvent);
     this.nodeFormat = NodeFormat.get(system);
@@ -408,6 +411,7 @@ public final class RaftNode implements Extension {
   /** Removes all that this node knows about a group that has been deleted. */
   public void forget(String group) {
     peerDiscovery.remove(group);
+    addressExchange.close(group);
     peerAddresses.forget(group);
     unansweredHeartbeats.forget(group);
   }
@@ -478,22 +482,32 @@ public final class RaftNode implements Extension {
     return peerAddresses.of(group, peer);
   }
 
+  public AddressExchange addressExchange() {
+    return addressExchange;
+  }
+
+  /** Returns the active format version of a node, or 0 if it is unknown. */
+  int activeFormatOf(Address node) {
+    return node.equals(address)
+        ? nodeFormat.active()
+        : formatsOf(node).map(NodeFormats::active).orElse(0);
+  }
+
   /**
-   * Returns the {@code host:port} to connect to for each member in the configuration of the group's
-   * local peer. The map is empty if no peer of the group runs here.
+   * Explains, in full sentences, what to check if another node does not answer. See {@link
+   * NodeTransport#whyUnreachable}.
    */
-  public CompletionStage<SortedMap<PeerId, String>> memberEndpoints(String group) {
-    return peerDiscovery
-        .members(group)
-        .thenApply(reply -> {
-          var tcp = TcpSettings.of(config);
-          var endpoints = new TreeMap<PeerId, String>();
-          reply
-              .addresses()
-              .forEach(
-                  (peer, node) -> endpoints.put(peer, node.host().get() + ":" + tcp.port(node)));
-          return endpoints;
-        });
+  public String whyUnreachable(Address node) {
+    return directTransport.whyUnreachable(node);
+  }
+
+  private void onRejectedPeer(PeerKey key, String from) {
+    var known = peerAddresses.expected(key.group(), key.peer());
+    if (discoversPeersOf(key.group()) && known.filter(it -> it.toString().equals(from)).isEmpty()) {
+      rejectedPeers
+          .record(key.group(), key.peer(), from, known, systemClock.nanoTime())
+          .ifPresent(LoggerFactory.getLogger(RaftNode.class)::warn);
+    }
   }
 
   /**

@@ -4,6 +4,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -14,9 +16,14 @@ import java.util.function.LongSupplier;
  * is down. Thread-safe.
  */
 final class OutboundConnection {
+  static final String CLOSED_AT_ONCE = "each connection is closed at once";
+
   private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
   private static final long MAX_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /** How long a node that has never been reached may fail in a suspicious way without a warning. */
+  private static final long FIRST_START_PATIENCE_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final Consumer<OutboundConnection> connector;
   private final Consumer<String> onWarning;
@@ -35,6 +42,12 @@ final class OutboundConnection {
   private long connectedAt;
   private boolean hasFailed;
   private long nextWarningAt;
+  private boolean hasWorked;
+  private boolean hasWarned;
+  private OptionalLong suspiciousSince = OptionalLong.empty();
+
+  /** Why the latest connection failed, or null if it has not failed. */
+  private String failure;
 
   /**
    * Creates an instance that is not connected yet.
@@ -133,10 +146,12 @@ final class OutboundConnection {
         nextConnectAt = nanoTime.getAsLong();
         backoffNanos = MIN_BACKOFF_NANOS;
         hasFailed = false;
+        hasWorked = true;
+        failure = null;
       }
     }
     if (wasShortLived) {
-      warnIfDue("each connection is closed at once");
+      warnIfDue(CLOSED_AT_ONCE, /* isSuspicious= */ true);
     } else if (wasRecentlyUsed) {
       // Reconnect immediately, because a refused attempt can reveal early that the other node has
       // stopped.
@@ -146,23 +161,47 @@ final class OutboundConnection {
 
   /** Records that a connection attempt has failed, and delays the next attempt by the backoff. */
   void failed(String reason) {
+    failed(reason, /* isSuspicious= */ false);
+  }
+
+  /**
+   * Like {@link #failed(String)}.
+   *
+   * @param isSuspicious true if a node that merely has not started yet would fail in another way
+   */
+  void failed(String reason, boolean isSuspicious) {
     synchronized (this) {
       isConnecting = false;
       backOff();
     }
-    warnIfDue(reason);
+    warnIfDue(reason, isSuspicious);
   }
 
-  private void warnIfDue(String reason) {
+  /** Returns why the latest attempt failed, unless a connection has lasted since then. */
+  synchronized Optional<String> failure() {
+    return isConnected() && nanoTime.getAsLong() - connectedAt >= MAX_BACKOFF_NANOS
+        ? Optional.empty()
+        : Optional.ofNullable(failure);
+  }
+
+  private void warnIfDue(String reason, boolean isSuspicious) {
     synchronized (this) {
       var now = nanoTime.getAsLong();
+      failure = reason;
+      suspiciousSince =
+          isSuspicious ? OptionalLong.of(suspiciousSince.orElse(now)) : OptionalLong.empty();
       if (!hasFailed) {
         hasFailed = true;
         nextWarningAt = now + WARNING_INTERVAL_NANOS;
       }
-      if (isClosed || now - nextWarningAt < 0) {
+      var isBadStart =
+          !hasWorked
+              && !hasWarned
+              && now - suspiciousSince.orElse(now) >= FIRST_START_PATIENCE_NANOS;
+      if (isClosed || (now - nextWarningAt < 0 && !isBadStart)) {
         return;
       }
+      hasWarned = true;
       nextWarningAt = now + WARNING_INTERVAL_NANOS;
     }
     onWarning.accept(reason);

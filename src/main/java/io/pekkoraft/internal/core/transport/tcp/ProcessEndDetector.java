@@ -56,6 +56,10 @@ final class ProcessEndDetector {
     }
   }
 
+  synchronized boolean hasInbound(Address node) {
+    return inboundCounts.containsKey(node.toString());
+  }
+
   /** Records that another node has accepted a connection from this node. */
   synchronized void outboundConnected(Address node) {
     refusingNodes.remove(node.toString());

@@ -27,6 +27,22 @@ class OutboundConnectionTest {
   }
 
   @Test
+  @DisplayName("a suspicious failure at the first start causes a warning after five seconds")
+  void warnsSoonAtFirstStart() {
+    connection.failed("timed out", true);
+    clock.addAndGet(Duration.ofSeconds(4).toNanos());
+    connection.failed("timed out", true);
+    assertThat(warnings).isEmpty();
+
+    for (var i = 0; i < 10; i++) {
+      clock.addAndGet(Duration.ofSeconds(1).toNanos());
+      connection.failed("timed out", true);
+    }
+    assertThat(warnings).containsExactly("timed out");
+    assertThat(connection.failure()).contains("timed out");
+  }
+
+  @Test
   @DisplayName("an unreachable node causes a warning after one minute, and then once a minute")
   void warnsOnceAMinute() {
     assertThat(warnsAfterSeconds(0)).isFalse();

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.cluster.placement.cluster;
 
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -52,10 +53,34 @@ public final class SeedNodes {
     }
   }
 
+  /**
+   * Returns a warning if this node is its own only seed node, although its cluster has grown.
+   *
+   * @param known the addresses of the nodes that this node knew before its restart
+   */
+  public static Optional<String> warningAfterGrowth(
+      List<Address> seeds, Address self, List<Address> known) {
+    var others = known.stream().filter(node -> !node.equals(self)).toList();
+    if (known.size() < 2 || !isOnlySeedNode(seeds, self)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        SEED_NODES
+            + " names only this node, "
+            + self
+            + ", but its cluster has grown by "
+            + others
+            + ". This node therefore forms a Pekko Cluster of its own, and cannot rejoin the other"
+            + " nodes while they run. Add them to the seed nodes, and restart this node.");
+  }
+
+  private static boolean isOnlySeedNode(List<Address> seeds, Address self) {
+    return !seeds.isEmpty() && seeds.stream().allMatch(self::equals);
+  }
+
   static void requireOtherSeedNode(List<String> seeds, Address self, int replicas) {
-    var isOnlySeedNode =
-        !seeds.isEmpty() && seeds.stream().map(AddressFromURIString::parse).allMatch(self::equals);
-    if (isOnlySeedNode && replicas > 1) {
+    if (isOnlySeedNode(seeds.stream().map(AddressFromURIString::parse).toList(), self)
+        && replicas > 1) {
       throw new IllegalArgumentException(
           "pekko.cluster.seed-nodes names only this node, "
               + self

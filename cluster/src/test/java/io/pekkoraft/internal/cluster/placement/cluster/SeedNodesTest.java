@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.cluster.placement.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +13,21 @@ class SeedNodesTest {
   private static final String N1 = "pekko://shop@10.0.0.1:7400";
   private static final String N2 = "pekko://shop@10.0.0.2:7400";
   private static final Address SELF = new Address("pekko", "shop", "10.0.0.1", 7400);
+
+  @Test
+  @DisplayName("a node that is still its own only seed node after growth names the seed nodes")
+  void warnsAfterGrowth() {
+    var other = new Address("pekko", "shop", "127.0.0.2", 7400);
+    var both = List.of(SELF, other);
+
+    assertThat(SeedNodes.warningAfterGrowth(List.of(SELF), SELF, both).orElseThrow())
+        .contains("pekko.cluster.seed-nodes", other.toString());
+    assertThat(SeedNodes.warningAfterGrowth(both, SELF, both)).isEmpty();
+    assertThat(SeedNodes.warningAfterGrowth(List.of(), SELF, both)).isEmpty();
+    assertThat(SeedNodes.warningAfterGrowth(List.of(SELF), SELF, List.of(other)))
+        .as("a single node whose address has changed")
+        .isEmpty();
+  }
 
   @Test
   @DisplayName(
