@@ -62,6 +62,7 @@ nav:
           - A state machine on three nodes: docs/raft/several-nodes.md
       - How-to guides:
           - Write a state machine: docs/raft/state-machines.md
+          - Use a group from an actor: docs/raft/actors.md
           - Time and timers: docs/raft/time-and-timers.md
           - Publish and subscribe: docs/raft/notifications.md
           - Run an actor on the leader: docs/raft/leader-actor.md

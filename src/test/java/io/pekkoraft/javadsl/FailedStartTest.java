@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.OnePortNodes;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
@@ -14,8 +16,11 @@ import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.RetryingExtensionKey;
 import io.pekkoraft.internal.core.raft.wal.WalException;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.Extension;
 import org.junit.jupiter.api.AfterEach;
@@ -71,6 +76,27 @@ class FailedStartTest {
 
     assertThat(await(spawn().propose(new Add(1)))).isEqualTo(1);
     assertThat(WalExtension.problem(kit.system())).isEmpty();
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("spawn succeeds once another process has released the node's port")
+  void portInUse(@TempDir Path ofNodes) throws Exception {
+    var addresses = OnePortNodes.freeAddresses("p1");
+    var p1 = PeerId.of("p1");
+    try (var nodes = new OnePortNodes(ofNodes, "")) {
+      var system = nodes.start("p1", addresses.get(p1), "");
+      Supplier<RaftGroup> spawn =
+          () ->
+              RaftGroup.spawn(
+                  system, "sum", p1, addresses, SumMachine::new, RaftSettings.create(system));
+      var port = addresses.get(p1).getPort().orElseThrow();
+      try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        assertThatThrownBy(spawn::get).hasMessageContaining("Can't listen");
+      }
+
+      assertThat(await(spawn.get().propose(new Add(1)))).isEqualTo(1);
+    }
   }
 
   @Test

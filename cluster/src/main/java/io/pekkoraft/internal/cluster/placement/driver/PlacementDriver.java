@@ -266,6 +266,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       table = result.table();
       endedMoves.tableChanged(next, /* isOwn= */ table.equals(proposed));
       firstVersions.keySet().retainAll(next.moves());
+      proposed = proposed.filter(own -> own.version() >= next.version());
     }
     if (!hasPlannedThisTick) {
       hasPlannedThisTick = true;
