@@ -193,7 +193,12 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       EVICTED,
       /** The read requires an index that the group has not reached. */
-      NO_SUCH_INDEX
+      NO_SUCH_INDEX,
+      /**
+       * {@code RaftGroup.localState} was called on a node that runs no peer of the group, or a
+       * handler has changed the state in place although the state cannot be frozen.
+       */
+      NO_LOCAL_STATE
     }
 
     /** Creates the exception without a cause. */
@@ -289,8 +294,8 @@ public abstract sealed class RaftException extends RuntimeException {
     public enum Reason {
       /**
        * The peers do not have the values that the subscriber needs next. For example, the
-       * subscriber was too slow or subscribed too late, the peers have restarted, or the values
-       * were too large or could not be serialized.
+       * subscriber was too slow or subscribed too late, or the values were too large or could not
+       * be serialized.
        */
       VALUES_DISCARDED,
       /**

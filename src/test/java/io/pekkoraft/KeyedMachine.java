@@ -20,6 +20,11 @@ public final class KeyedMachine extends StateMachine<KeyedMachine.Writes> {
 
   private record Unserializable() {}
 
+  /** Returns an empty effect, for tests that publish values without a command. */
+  public static Effect.Builder<Writes> noChange() {
+    return new KeyedMachine().Effect().none();
+  }
+
   @Override
   public Writes emptyState() {
     return new Writes(0);

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.IndexedResult;
+import io.pekkoraft.Keys;
+import io.pekkoraft.LocalState;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
@@ -21,6 +23,7 @@ import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LeaderRouter;
+import io.pekkoraft.internal.core.group.LocalStateRequest;
 import io.pekkoraft.internal.core.group.NotificationSource;
 import io.pekkoraft.internal.core.group.PeerDataCheck;
 import io.pekkoraft.internal.core.group.PeerFactory;
@@ -646,6 +649,26 @@ public final class RaftGroup {
   }
 
   /**
+   * Obtains the state itself from a peer in this actor system, without serialization. Use it for
+   * scans and for consistent paging on your own executor, and {@linkplain LocalState#close close}
+   * it afterward. The peer need not be the leader, whatever the consistency.
+   *
+   * @param type the class of the state
+   * @return a future with the state and its log index. It fails like {@link #read(Query)}, with
+   *     {@link RaftException.CommandRefused.Reason#NO_LOCAL_STATE} if this node runs no peer or the
+   *     state is known to be unsafe to share, and with an {@link IllegalArgumentException} if the
+   *     state has another class
+   */
+  public <State> CompletionStage<LocalState<State>> localState(
+      Class<State> type, ReadConsistency consistency) {
+    requireNonNull(type, "type must not be null");
+    requireNonNull(consistency, "consistency must not be null");
+    return new LocalStateRequest<>(
+            admin.groupPeers(), router, admin.settings().client(), type, consistency)
+        .run();
+  }
+
+  /**
    * Returns a source of the values that the state machine publishes while it applies the commands
    * after the log index {@code after}. Each value is delivered once, in log order. Each
    * materialization of the source is a separate subscription. A subscription continues across
@@ -667,8 +690,17 @@ public final class RaftGroup {
    *     {@link #readWithIndex} returned
    */
   public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, LogIndex after) {
+    return subscribe(type, Keys.all(), after);
+  }
+
+  /**
+   * Returns a source like {@link #subscribe(Class, LogIndex)}, but only of the values that were
+   * published under the given keys. The peer selects the values, so the subscription neither slows
+   * down the commands that publish other keys, nor fails if their values are lost.
+   */
+  public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, Keys keys, LogIndex after) {
     requireNonNull(after, "after must not be null");
-    return notifications(type, Optional.of(after))
+    return notifications(type, keys, Optional.of(after))
         .mapMaterializedValue(opened -> NotUsed.getInstance());
   }
 
@@ -690,12 +722,22 @@ public final class RaftGroup {
    *     subscription starts
    */
   public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(Class<T> type) {
-    return notifications(type, Optional.empty());
+    return subscribe(type, Keys.all());
+  }
+
+  /**
+   * Returns a source like {@link #subscribe(Class)}, but only of the values that were published
+   * under the given keys.
+   */
+  public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(
+      Class<T> type, Keys keys) {
+    return notifications(type, keys, Optional.empty());
   }
 
   private <T> Source<Notification<T>, CompletionStage<LogIndex>> notifications(
-      Class<T> type, Optional<LogIndex> after) {
+      Class<T> type, Keys keys, Optional<LogIndex> after) {
     requireNonNull(type, "type must not be null");
+    requireNonNull(keys, "keys must not be null");
     return Source.fromGraph(
         new NotificationSource<>(
             admin.groupPeers(),
@@ -703,6 +745,7 @@ public final class RaftGroup {
             type,
             () ->
                 SubscriptionStart.of(after, router.leader(), admin.settings())
+                    .withKeys(keys)
                     .withTimeout(router::withStartTime)));
   }
 

@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.KeyedMachine;
+import io.pekkoraft.KeyedMachine.Changed;
+import io.pekkoraft.KeyedMachine.Write;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
 import io.pekkoraft.guide.Prices.GetPrice;
 import io.pekkoraft.guide.Prices.Price;
@@ -92,6 +97,41 @@ class PricesTest {
           cluster.await("both prices", () -> subscriber.values().size() == 2);
           assertThat(subscriber.values()).containsExactly(new Price(100), new Price(200));
         });
+  }
+
+  @Test
+  @DisplayName("a subscription to a prefix gets only its keys")
+  void byPrefix() throws Exception {
+    var group = RaftGroup.spawn(kit.system(), "keys", PeerId.setOf("p1"), KeyedMachine::new);
+    var after = LogIndex.ZERO;
+    var changes = group.subscribe(Changed.class, Keys.prefix("/config/"), after);
+
+    await(group.propose(Write.of("/pods/1", "/config/port")));
+
+    assertThat(await(changes.runWith(Sink.head(), kit.system())).values())
+        .extracting(Changed::key)
+        .containsExactly("/config/port");
+  }
+
+  @Test
+  @DisplayName("the local state is read on the application's executor")
+  void localState() throws Exception {
+    var prices = spawn("local");
+    var executor = kit.system().executionContext();
+    await(prices.propose(new SetPrice(250)));
+
+    var cents =
+        prices
+            .localState(Price.class, ReadConsistency.linearizable())
+            .thenApplyAsync(
+                local -> {
+                  try (local) {
+                    return local.state().cents();
+                  }
+                },
+                executor);
+
+    assertThat(await(cents)).isEqualTo(250);
   }
 
   record Export(Term token) {}

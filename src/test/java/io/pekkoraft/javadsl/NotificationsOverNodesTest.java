@@ -7,6 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.KeyedMachine;
+import io.pekkoraft.KeyedMachine.Changed;
+import io.pekkoraft.KeyedMachine.Write;
+import io.pekkoraft.KeyedMachine.Writes;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
@@ -14,8 +19,11 @@ import io.pekkoraft.PublishingMachine;
 import io.pekkoraft.PublishingMachine.GetCount;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.Posted;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -48,6 +56,39 @@ class NotificationsOverNodesTest {
 
   @AutoClose
   private final ConnectedNodes nodes = new ConnectedNodes(SETTINGS, "p1", "p2", "p3", "client");
+
+  @Test
+  @DisplayName("each peer's node has the latest local state, and another node can only watch keys")
+  void keysAndLocalStates() throws Exception {
+    var addresses = new TreeMap<>(nodes.addresses());
+    addresses.remove(PeerId.of("client"));
+    var members = new ArrayList<RaftGroup>();
+    for (var id : addresses.keySet()) {
+      var system = nodes.system(id.value());
+      members.add(
+          RaftGroup.spawn(
+              system, "keys", id, addresses, KeyedMachine::new, RaftSettings.create(system)));
+    }
+    var system = nodes.system("client");
+    var group = RaftGroup.of(system, "keys", addresses, RaftSettings.create(system));
+    var client = RaftClient.start(group);
+    var next = group.subscribe(Changed.class, Keys.prefix("/a/")).runWith(Sink.head(), system);
+
+    for (var member : members) {
+      var count = await(client.propose(Write.of("/b")));
+      try (var local = await(member.localState(Writes.class, ReadConsistency.linearizable()))) {
+        assertThat(local.state().count()).isEqualTo(count);
+      }
+    }
+    await(client.propose(Write.of("/a", "/a/1", "/b")));
+
+    assertThat(await(next).values()).extracting(Changed::key).containsExactly("/a/1");
+    assertThatThrownBy(() -> await(group.localState(Writes.class, ReadConsistency.follower())))
+        .cause()
+        .isInstanceOfSatisfying(
+            CommandRefused.class,
+            e -> assertThat(e.reason()).isEqualTo(CommandRefused.Reason.NO_LOCAL_STATE));
+  }
 
   @Test
   @DisplayName(

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 final class NotificationMutants {
   private static final String ONCE = "own: a subscriber gets each value once, or an error";
   private static final String GOES_ON = "own: a subscriber that has missed nothing goes on";
+  private static final String IDLE = "own: a write costs a subscriber of other keys nothing";
   private static final String LEADS = "own: the leader's actor runs only while its peer is ready";
 
   private static final String BUFFER = "NotificationBuffer";
@@ -25,7 +26,7 @@ final class NotificationMutants {
   private NotificationMutants() {}
 
   static Stream<Mutant> all() {
-    return Stream.of(peers(), subscribers(), leaderActors()).flatMap(List::stream);
+    return Stream.of(peers(), subscribers(), watchers(), leaderActors()).flatMap(List::stream);
   }
 
   private static List<Mutant> peers() {
@@ -112,6 +113,77 @@ final class NotificationMutants {
             "own: a subscriber gets values without a heartbeat's delay",
             Scenario.SUBSCRIBER_AT_LEADER,
             edit("PeerChoice", "leader.filter(isTrusted)", "Optional.<PeerId>empty()")));
+  }
+
+  private static List<Mutant> watchers() {
+    return List.of(
+        mutant(
+            "watches: a key also selects longer keys",
+            ONCE,
+            Scenario.WATCHERS,
+            edit(
+                "pekkoraft.Keys",
+                "exact ? published.equals(key) : published.startsWith(key)",
+                "published.startsWith(key)")),
+        mutant(
+            "watches: a woken poll continues behind the values that woke it",
+            ONCE,
+            Scenario.WATCHERS,
+            edit(POLLS, "woken.position().max(checked)", "woken.position().max(announced)")),
+        mutant(
+            "watches: a snapshot forgets the discarded keys",
+            ONCE,
+            Scenario.WATCHER_OVERRUN,
+            edit(
+                "NotificationFormat",
+                "writeRanges(buffer.discarded(), out);",
+                "writeRanges(List.of(), out);")),
+        mutant(
+            "watches: a snapshot of 0.4.0 makes no gap",
+            ONCE,
+            Scenario.WATCHER_BEFORE_FINALIZATION,
+            edit(BUFFER, "return start.isAfter(after)", "return false")),
+        mutant(
+            "watches: a lost value is passed over",
+            ONCE,
+            Scenario.WATCHER_LOSSES,
+            edit("PublishedValues", "return hasLost(selected);", "return false;")),
+        mutant(
+            "watches: a lost value fails the subscribers of other keys",
+            GOES_ON,
+            Scenario.WATCHER_LOSSES,
+            edit("PublishedValues", "it -> it.overlaps(selected)", "it -> true")),
+        mutant(
+            "watches: a large command fails a subscriber of one of its keys",
+            GOES_ON,
+            Scenario.WATCHER_BIG_DELETE,
+            edit("PublishedValues", "MAX_KEPT_BYTES = 4 << 20", "MAX_KEPT_BYTES = MAX_BYTES")),
+        mutant(
+            "watches: an overrun fails the subscribers of other keys",
+            GOES_ON,
+            Scenario.WATCHER_OVERRUN,
+            edit(BUFFER, "&& it.overlaps(keys)", "")),
+        mutant(
+            "watches: an idle subscriber keeps its old position",
+            GOES_ON,
+            Scenario.IDLE_AMONG_MANY_KEYS,
+            edit(SUBSCRIBER, "advanceTo(through);", "")),
+        mutant(
+            "watches: only the nearest prefix is woken",
+            "own: a subscriber gets its values at once",
+            Scenario.WATCHED_KEYS,
+            edit(
+                "WaitingPolls",
+                "candidate = byPrefix.floorKey(key.substring(0, shared));",
+                "candidate = null;")),
+        mutant(
+            "watches: each write answers all polls",
+            IDLE,
+            Scenario.IDLE_WATCHERS,
+            edit(
+                POLLS,
+                "for (var woken : takeConcernedAfter(checked)) {",
+                "expire(waiting.takeAll()); for (var woken : takeConcernedAfter(checked)) {")));
   }
 
   private static List<Mutant> leaderActors() {

@@ -12,6 +12,8 @@ import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerScenarios;
 import io.pekkoraft.testkit.UpgradeScenarios;
 import io.pekkoraft.testkit.VersionScenarios;
+import io.pekkoraft.testkit.WatchChaos;
+import io.pekkoraft.testkit.WatchScenarios;
 import java.util.function.LongConsumer;
 
 /** The scenarios that catch the mutants of the Raft library. */
@@ -124,6 +126,14 @@ enum Scenario implements SeededScenario {
   GROUP_AFTER_DELETION(1, new UnitTests("core.raft.identity.GroupFormationTest#afterDeletion")),
   PUBLISHING(1, new UnitTests("core.raft.rules.apply.PublishingTest")),
   SUBSCRIBERS(100, NotificationChaos::run),
+  WATCHERS(40, WatchChaos::run),
+  WATCHED_KEYS(1, WatchScenarios::selection),
+  IDLE_WATCHERS(1, WatchScenarios::thousandIdleWatchers),
+  IDLE_AMONG_MANY_KEYS(1, WatchScenarios::idleAmongManyKeys),
+  WATCHER_OVERRUN(1, WatchScenarios::overrun),
+  WATCHER_LOSSES(1, WatchScenarios::lostValues),
+  WATCHER_BIG_DELETE(1, WatchScenarios::bigDelete),
+  WATCHER_BEFORE_FINALIZATION(1, WatchScenarios::beforeFinalization),
   LATE_PAGE(3, NotificationScenarios::lateReply),
   SUBSCRIBER_AND_REPLAY(3, NotificationScenarios::replay),
   SUBSCRIBER_AT_LEADER(3, NotificationScenarios::followsTheLeader),

@@ -25,6 +25,8 @@ enum RandomSimulation {
   LOCKS(2, LockChaos::run),
   /** A plain group with subscribers and a leader's actor. */
   NOTIFICATIONS(2, NotificationChaos::run),
+  /** A plain group with subscribers that select keys. */
+  WATCHES(2, WatchChaos::run),
   WAL(1, JournalCrashTest::chaos),
   STORE(1, StoreScenarios::chaos),
   FENCING(1, FencingScenarios::chaos),

@@ -18,6 +18,9 @@ enum Scenario {
   /** Our library: with 100 000 pending timers, and with 1 000 subscribers that read nothing. */
   BYSTANDERS,
 
+  /** Our library: writes that publish under keys, without and with 1 000 idle watchers. */
+  WATCHERS,
+
   /** Our library: 1 to 1000 groups at the same total load. */
   GROUPS,
 
@@ -55,6 +58,13 @@ enum Scenario {
             publishing.withName("publishing"),
             publishing.withName("subscribers").withProperty("bench.subscribers", "1000"));
       }
+      case WATCHERS -> {
+        var keyed =
+            RaftSystem.BYSTANDERS.withProperty("bench.publish", "true").withProperty("bench.keys", "1000");
+        yield List.of(
+            keyed.withName("no-watchers"),
+            keyed.withName("watchers").withProperty("bench.watchers", "1000"));
+      }
       case GROUPS ->
           Stream.of(1, 10, 100, 1000)
               .map(groups ->
@@ -87,7 +97,7 @@ enum Scenario {
         yield workloads;
       }
       case LOCKS -> writes(parameters);
-      case GROUPS, BYSTANDERS ->
+      case GROUPS, BYSTANDERS, WATCHERS ->
           List.of(Workload.of(Operation.WRITE, payload).withInFlight(TOTAL_IN_FLIGHT));
       case CLUSTER_SIZE -> writes(parameters);
       case PAYLOAD_SIZE ->

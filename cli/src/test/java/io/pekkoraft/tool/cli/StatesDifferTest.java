@@ -6,25 +6,30 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,6 +89,15 @@ class StatesDifferTest {
       var outvoted = awaitValue(() -> quarantinedPeer(group), Optional::isPresent).orElseThrow();
 
       assertThat(await(group.read(new Total()))).isEqualTo(5);
+      var n3 = nodes.system("n3");
+      var impatient = RaftSettings.create(n3, ConfigFactory.parseString("client.timeout = 200ms"));
+      var local = RaftGroup.of(n3, "fees", Set.of(outvoted), impatient);
+      awaitUntil(() ->
+          await(
+                  local
+                      .localState(Long.class, ReadConsistency.atLeast(LogIndex.ZERO))
+                      .handle((_, failure) -> String.valueOf(failure)))
+              .contains("repair-state"));
       var port =
           await(RaftManagement.bind(nodes.system("n1"), "127.0.0.1", 0)).localAddress().getPort();
       var shell = new Transcript("", port, directory);

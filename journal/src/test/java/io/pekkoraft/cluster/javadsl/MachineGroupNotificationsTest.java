@@ -8,9 +8,11 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PublishingMachine;
+import io.pekkoraft.PublishingMachine.Count;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.Posted;
 import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -63,6 +65,8 @@ class MachineGroupNotificationsTest {
           terms.ref().tell(term);
           return Behaviors.empty();
         });
+    var starting = first.localState(Count.class, ReadConsistency.linearizable());
+    assertThat(await(starting).state()).isEqualTo(new Count(0));
     await(first.propose(Post.of("old")));
     var oldTerm = terms.receiveMessage();
     var old = await(first.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system));
@@ -73,6 +77,11 @@ class MachineGroupNotificationsTest {
     var second = raft.init("news", PublishingMachine::new);
     await(second.propose(Post.of("new")));
 
+    try (var local = await(second.localState(Count.class, ReadConsistency.linearizable()))) {
+      assertThat(local.state())
+          .as("the local state is that of the new group")
+          .isEqualTo(new Count(1));
+    }
     assertOtherGroup(live.second());
     assertOtherGroup(second.subscribe(Posted.class, old.index()).runWith(Sink.head(), system));
     assertThat(terms.receiveMessage()).isGreaterThan(oldTerm);

@@ -1,5 +1,8 @@
 package io.pekkoraft.bench.peers;
 
+import org.apache.pekko.Done;
+import scala.util.Try;
+import io.pekkoraft.Keys;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
@@ -11,11 +14,15 @@ import org.apache.pekko.stream.javadsl.Sink;
 /**
  * Pekko Raft with timers that wait and subscribers that read nothing. The leader's process adds
  * them before its first load, as many as the system properties {@code bench.timers} and {@code
- * bench.subscribers} say. With {@code bench.publish}, each command publishes the count.
+ * bench.subscribers} say. With {@code bench.publish}, each command publishes the count. With {@code
+ * bench.keys}, it does so under one of that many keys, and each of {@code bench.watchers}
+ * subscribers waits for a prefix that no command writes.
  */
 public final class BystandersPeer extends PekkoRaftPeer {
   private static final int TIMERS = Integer.getInteger("bench.timers", 0);
   private static final int SUBSCRIBERS = Integer.getInteger("bench.subscribers", 0);
+  private static final int WATCHERS = Integer.getInteger("bench.watchers", 0);
+  private static final int KEYS = Integer.getInteger("bench.keys", 0);
   private static final boolean PUBLISHES = Boolean.getBoolean("bench.publish");
 
   private boolean hasBystanders;
@@ -35,7 +42,8 @@ public final class BystandersPeer extends PekkoRaftPeer {
             var number = start.number();
             effect = effect.thenStartTimer("key-" + number, Duration.ofDays(1), new Expire(number));
           }
-          return (PUBLISHES ? effect.thenPublish(count + 1) : effect).thenReply(count + 1);
+          var key = KEYS == 0 ? "" : "/busy/" + count % KEYS;
+          return (PUBLISHES ? effect.thenPublish(key, count + 1) : effect).thenReply(count + 1);
         };
       }
     };
@@ -55,8 +63,20 @@ public final class BystandersPeer extends PekkoRaftPeer {
             .toCompletableFuture()
             .join();
       }
+      for (var i = 0; i < WATCHERS; i++) {
+        group()
+            .subscribe(Long.class, Keys.prefix("/quiet/" + i + "/"))
+            .to(Sink.onComplete(BystandersPeer::onWatcherEnd))
+            .run(actorSystem())
+            .toCompletableFuture()
+            .join();
+      }
     }
     return isLeader;
+  }
+
+  private static void onWatcherEnd(Try<Done> result) {
+    System.err.println("A watcher has ended, which invalidates later measurements: " + result);
   }
 
   private void startTimers() {

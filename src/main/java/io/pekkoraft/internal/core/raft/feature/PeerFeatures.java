@@ -31,6 +31,7 @@ import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.CaptureState;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import java.util.function.BooleanSupplier;
@@ -101,6 +102,8 @@ public final class PeerFeatures {
     this.stopSnapshot = new StopSnapshot(peer);
     this.actorFailures = new LeaderActorFailures(context, state, peer.outbox());
     peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
+    var captures = new StateCaptures(context.format(), peer.applier().mutations());
+    peer.readReplies().serveOnState(CaptureState.class, captures::capture);
   }
 
   /** Returns the features that a peer has in every role. */

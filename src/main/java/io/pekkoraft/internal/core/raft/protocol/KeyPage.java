@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.core.raft.protocol;
 
 import io.pekkoraft.LogIndex;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * A peer's reply to a subscriber that polls for the values of some keys.
@@ -9,5 +8,4 @@ import org.jspecify.annotations.NullMarked;
  * @param through the index up to which {@code page} has all values of those keys. The subscriber
  *     continues after this index, so its position advances even while its keys are idle
  */
-@NullMarked
 public record KeyPage(NotificationPage page, LogIndex through) {}

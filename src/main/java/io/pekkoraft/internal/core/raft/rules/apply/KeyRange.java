@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * Keys whose published values a peer lacks. The peer must know them in order to fail only the
@@ -20,7 +19,6 @@ import org.jspecify.annotations.NullMarked;
  * @param last the highest key, inclusive
  * @param index the last command of which a value in this range is missing
  */
-@NullMarked
 public record KeyRange(String first, String last, LogIndex index) {
   /** The most ranges that {@link #merge} returns. Up to this many different keys stay apart. */
   static final int MAX_MERGED = 256;

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues.Loss;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import scala.collection.SeqOps;
+import scala.collection.immutable.SeqOps;
 import scala.collection.immutable.Vector;
 import scala.collection.immutable.Vector$;
 import scala.jdk.javaapi.CollectionConverters;

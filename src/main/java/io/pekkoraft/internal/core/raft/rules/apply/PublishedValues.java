@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * The serialized values that one command has published, with their keys, as the {@link
@@ -27,7 +26,6 @@ import org.jspecify.annotations.NullMarked;
  *     young generation, so an object for each value would burden the garbage collector
  * @param loss the values that the command has published, but that cannot be sent
  */
-@NullMarked
 public record PublishedValues(
     LogIndex index, List<String> keys, Bytes packed, Optional<Loss> loss) {
   /**
