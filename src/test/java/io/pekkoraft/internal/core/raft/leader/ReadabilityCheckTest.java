@@ -15,6 +15,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityRequest;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckTimers;
 import io.pekkoraft.internal.core.raft.role.GivenPeer;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec;
@@ -173,6 +174,27 @@ class ReadabilityCheckTest {
 
     assertThat(appendsAtOnce("a")).isTrue();
     assertThat(leader.sent(ReadabilityRequest.class)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a timer does not fire until all members can read its command")
+  void timer() {
+    leader = leaderOf(given().underManualTime());
+    leader.receivesProposal("later");
+    bothReply(SAME);
+    leader.receives(accepted(P2, 2));
+
+    leader.advanceTime(Duration.ofHours(2));
+    leader.receives(accepted(P2, 2), accepted(P3, 2), new CheckTimers());
+    assertThat(leader.lastIndex()).isEqualTo(2);
+    bothReply(UNREADABLE);
+    assertThat(leader.lastIndex()).isEqualTo(2);
+
+    leader.advanceTime(Duration.ofSeconds(1));
+    leader.receives(accepted(P2, 2), accepted(P3, 2), new CheckTimers());
+    bothReply(OTHER_RELEASE);
+    leader.receives(accepted(P2, 3));
+    assertThat(leader.status().pendingTimers()).isZero();
   }
 
   @Test

@@ -59,6 +59,7 @@ public final class LeaderTimers implements PeerFeature {
   private final Replicator replicator;
   private final LeaderCommands commands;
   private final LeadershipTransfer transfer;
+  private final ReadableTimers readable;
 
   /**
    * The index of the newest log entry that fires, or might fire, a timer. The leader fires no
@@ -87,6 +88,7 @@ public final class LeaderTimers implements PeerFeature {
     this.replicator = replicator;
     this.commands = commands;
     this.transfer = transfer;
+    this.readable = new ReadableTimers(context, commands.readability());
     this.awaited = replicator.firstOwnIndex();
   }
 
@@ -132,6 +134,8 @@ public final class LeaderTimers implements PeerFeature {
       checkAt(Math.min(nextEntryAt, wallCheckAt), now);
     } else if (transfer.isUnderWay() || !commands.admission().hasCapacityInLog()) {
       checkAt(now + context.settings().heartbeatInterval().toMillis(), now);
+    } else if (readable.isWaiting()) {
+      checkAt(now + context.settings().heartbeatInterval().toMillis(), now);
     } else if (!isDue) {
       replicator.append(LogEntry.clock(state.term()));
       checkAt(Math.min(Math.min(dueAt, nextStampAt(dueAt)), wallCheckAt), now);
@@ -156,7 +160,8 @@ public final class LeaderTimers implements PeerFeature {
    * never below {@link #MIN_BATCH}.
    */
   private LogIndex fire(TimerTable timers, EntryTimestamp now) {
-    for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
+    var due = timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()));
+    for (var timer : readable.firable(due)) {
       var entry = entryFor(timer);
       // Give the entry of a wall-clock timer the wall-clock time at which the timer was found to be
       // due. The wall clock may have jumped since the last entry timestamp, or may jump back now,
