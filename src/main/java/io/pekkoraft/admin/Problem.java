@@ -150,6 +150,11 @@ public record Problem(
      */
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
     /**
+     * The peer's snapshot exceeds a sixteenth of the heap, or less if the node has other states. If
+     * the state keeps growing, snapshots will fail for lack of memory.
+     */
+    STATE_LARGE(Severity.WARNING),
+    /**
      * The free space on the peer's disk has fallen below {@code
      * pekko-raft.event-store.min-free-space}.
      */

@@ -100,6 +100,11 @@ public final class MemoryBudget implements Extension {
   }
 
   private final long max;
+  private final long heapBytes;
+
+  /** The total size of the snapshots of the states that are in the heap. */
+  private volatile long stateBytes;
+
   private final List<Account> accounts = new ArrayList<>();
 
   /** The size of {@link #accounts}, kept separately so that it can be read without the lock. */
@@ -120,6 +125,12 @@ public final class MemoryBudget implements Extension {
    * @throws IllegalArgumentException if {@code max} is less than 64 KiB
    */
   public MemoryBudget(long max) {
+    this(max, Long.MAX_VALUE);
+  }
+
+  /** Creates a budget that also compares the peers' states with the size of the heap. */
+  public MemoryBudget(long max, long heapBytes) {
+    this.heapBytes = heapBytes;
     if (max < MIN_CHANGE_BYTES) {
       throw new IllegalArgumentException(
           KEY + " = " + max + ": it must be auto or at least " + MIN_CHANGE_BYTES + " bytes.");
@@ -133,7 +144,8 @@ public final class MemoryBudget implements Extension {
   }
 
   static MemoryBudget of(Config config, long heapBytes) {
-    return new MemoryBudget(isAuto(config) ? heapBytes / AUTO_HEAP_DIVISOR : config.getBytes(KEY));
+    return new MemoryBudget(
+        isAuto(config) ? heapBytes / AUTO_HEAP_DIVISOR : config.getBytes(KEY), heapBytes);
   }
 
   public static boolean isAuto(Config config) {
@@ -148,6 +160,14 @@ public final class MemoryBudget implements Extension {
   /** Returns the size of the budget in bytes. */
   public long max() {
     return max;
+  }
+
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  public long stateBytes() {
+    return stateBytes;
   }
 
   public long bytesFor(Share share) {
@@ -264,6 +284,7 @@ public final class MemoryBudget implements Extension {
     private long bytes;
 
     private long exactBytes;
+    private long ownStateBytes;
     private volatile boolean asked;
 
     /**
@@ -288,6 +309,24 @@ public final class MemoryBudget implements Extension {
       if (Math.abs(usedBytes - bytes) >= MIN_CHANGE_BYTES) {
         resize(this, usedBytes);
       }
+    }
+
+    /** Updates the size of the peer's state, which does not count toward the budget. */
+    public void setStateBytes(long snapshotBytes) {
+      synchronized (MemoryBudget.this) {
+        stateBytes += snapshotBytes - ownStateBytes;
+        ownStateBytes = snapshotBytes;
+      }
+    }
+
+    /**
+     * Returns true if all states, and the three copies of this peer's state that a snapshot needs,
+     * exceed a quarter of the heap. A single state is thus large at a sixteenth of the heap. The
+     * margin is wide because the state can grow by an eighth of the heap between two snapshots. A
+     * peer with less than a hundredth of all states is not to blame.
+     */
+    public boolean isStateLarge() {
+      return stateBytes + 3 * ownStateBytes > heapBytes / 4 && ownStateBytes > stateBytes / 100;
     }
 
     /** Returns the number of bytes that the peer last reported. */
@@ -328,6 +367,7 @@ public final class MemoryBudget implements Extension {
       synchronized (MemoryBudget.this) {
         // Hold the lock here, because another thread may be asking this peer to free memory.
         finishedFreeing();
+        setStateBytes(0);
         if (accounts.remove(this)) {
           peers = accounts.size();
           resize(this, 0);
