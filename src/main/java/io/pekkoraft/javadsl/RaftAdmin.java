@@ -136,7 +136,7 @@ public final class RaftAdmin {
    * be based on this version.
    */
   public CompletionStage<VersionedConfiguration> members() {
-    return router.ask(Retry.IDEMPOTENT, GetMembers::new);
+    return router.askAsAdmin(Retry.IDEMPOTENT, GetMembers::new);
   }
 
   /**
@@ -221,7 +221,8 @@ public final class RaftAdmin {
   }
 
   private CompletionStage<PeerId> transferTo(Optional<PeerId> successor) {
-    return router.ask(Retry.AT_MOST_ONCE, replyTo -> new TransferLeadership(successor, replyTo));
+    return router.askAsAdmin(
+        Retry.AT_MOST_ONCE, replyTo -> new TransferLeadership(successor, replyTo));
   }
 
   // Status.
@@ -321,8 +322,8 @@ public final class RaftAdmin {
               votersToConfirm.forEach(peer -> requireNotApplied(peer, statuses.get(peer), index));
               return Done.done();
             })
-        .thenCompose(
-            checked -> router.ask(Retry.AT_MOST_ONCE, replyTo -> new SkipEntry(index, replyTo)));
+        .thenCompose(checked ->
+            router.askAsAdmin(Retry.AT_MOST_ONCE, replyTo -> new SkipEntry(index, replyTo)));
   }
 
   /**
@@ -402,7 +403,7 @@ public final class RaftAdmin {
         .thenCombine(status(), this::statusUnderOldLeader)
         .thenCompose(ofOldLeader -> {
           if (ofOldLeader.isEmpty()) {
-            return router.ask(Retry.IDEMPOTENT, replyTo -> new Upgrade(finalizing, replyTo));
+            return router.askAsAdmin(Retry.IDEMPOTENT, replyTo -> new Upgrade(finalizing, replyTo));
           }
           var obstacle = ofOldLeader.get().obstacle();
           if (finalizing) {
