@@ -77,7 +77,7 @@ final class ReadableTimers {
                 Level.WARN,
                 "postpones the timer \"{}\" and all later timers. {}",
                 PrintableText.line(timer.name()),
-                refused.getMessage());
+                String.valueOf(refused.getMessage()));
       }
     }
     if (--undecided == 0) {
