@@ -10,7 +10,6 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.LocalAsk.Deadline;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.RequestLimit;
 import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.core.group.client.ClientSetup;

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.internal.core.common.util.CallOrder;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.RequestLimit;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

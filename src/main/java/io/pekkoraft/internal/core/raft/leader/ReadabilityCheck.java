@@ -20,8 +20,8 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,10 +64,10 @@ public final class ReadabilityCheck implements PeerFeature {
   private final IntSupplier appliedFormat;
   private boolean hasFormatInLog;
 
-  private final Set<Kind> cleared = new HashSet<>();
+  private final Set<Kind> cleared = new LinkedHashSet<>();
 
   /** The followers for which {@link #cleared} holds, each with the uid of its node. */
-  private final Map<PeerId, OptionalLong> covered = new HashMap<>();
+  private final Map<PeerId, OptionalLong> covered = new LinkedHashMap<>();
 
   /** The commands in their order of arrival, which a session relies on. */
   private final Deque<Held> held = new ArrayDeque<>();

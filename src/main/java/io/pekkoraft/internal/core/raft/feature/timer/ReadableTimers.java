@@ -8,7 +8,7 @@ import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class ReadableTimers {
 
   private final PeerContext context;
   private final ReadabilityCheck check;
-  private final Set<Timer> confirmed = new HashSet<>();
+  private final Set<Timer> confirmed = new LinkedHashSet<>();
   private int undecided;
   private long retryAtNanos;
   private @Nullable Timer reported;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.core.common.util;
+package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.RaftException.Overloaded;
 import java.util.concurrent.Semaphore;
