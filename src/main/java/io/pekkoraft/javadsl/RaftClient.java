@@ -1,40 +1,37 @@
 package io.pekkoraft.javadsl;
 
+import static java.util.Objects.requireNonNull;
+
 import io.pekkoraft.Command;
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.Keys;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Notification;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.LocalAsk;
-import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.group.PeerRegistry;
-import io.pekkoraft.internal.core.group.SubscriptionRegistry;
-import io.pekkoraft.internal.core.group.client.ClientSetup;
-import io.pekkoraft.internal.core.group.client.RaftClientActor;
+import io.pekkoraft.internal.core.group.ClientHandle;
+import io.pekkoraft.internal.core.group.OutsidePeers;
+import io.pekkoraft.internal.core.group.client.SubscriptionStart;
 import io.pekkoraft.protocol.RaftClientRequest;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.pattern.StatusReply;
-import org.jspecify.annotations.Nullable;
+import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A client that sends requests to a Raft group and retries them safely. Each command takes effect
- * at most once, because the client uses a session in which the group detects duplicates (thesis
- * §6.3).
+ * A client that sends commands and queries to a Raft group, retries them safely, and subscribes to
+ * the group's notifications. {@link #start} creates one on a node, and {@link #connect} in any
+ * other process. Each command takes effect at most once, because the client uses a session in which
+ * the group detects duplicates (thesis §6.3).
  *
  * <p>The client finds the leader, waits while the group has no leader, and limits the number of
  * requests in flight. It opens a session with its first command, keeps the session alive, and opens
@@ -50,11 +47,12 @@ import org.jspecify.annotations.Nullable;
  * effect. If the outcome of a command is unknown, the command either takes effect before all later
  * commands of this client, or never takes effect.
  *
- * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error
- * indicates whether the command had no effect ({@link RaftException.NotLeader}, {@link
- * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
- * client does not send the command again after such an error. While a group that has just been
- * started has no leader yet, the timeout is extended by up to 30 s.
+ * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}, or within the
+ * time given to {@link #withTimeout}. The error indicates whether the command had no effect ({@link
+ * RaftException.NotLeader}, {@link RaftException.Overloaded}) or may have taken effect ({@link
+ * RaftException.OutcomeUnknown}). The client does not send the command again after such an error.
+ * While a group that has just been started has no leader yet, the configured timeout is extended by
+ * up to 30 s.
  *
  * <p>These guarantees hold only within one client. A new client does not know which commands a
  * previous client has sent.
@@ -63,39 +61,14 @@ import org.jspecify.annotations.Nullable;
  * actor.
  */
 public final class RaftClient {
-  private static final AtomicLong ACTOR_COUNTER = new AtomicLong();
+  private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
 
-  private final ActorSystem<?> system;
-  private final String group;
-  private final ActorRef<RaftClientRequest> client;
-  private final SubscriptionRegistry subscriptions;
-  private final Duration timeout;
+  private final ClientHandle handle;
+  private final Optional<Duration> timeout;
 
-  /**
-   * The end of the period that a newly started group is given to elect its first leader, in
-   * nanoseconds by the clock of {@link #registry}. The remainder of this period is added to {@link
-   * #timeout} for each request.
-   */
-  private final long startDeadline;
-
-  private final PeerRegistry registry;
-  private final AtomicReference<CompletableFuture<Done>> closeResult = new AtomicReference<>();
-
-  private RaftClient(
-      ActorSystem<?> system,
-      String group,
-      ActorRef<RaftClientRequest> client,
-      PeerSettings.Client settings,
-      Duration startTime) {
-    this.system = system;
-    this.group = group;
-    this.client = client;
-    this.subscriptions = SubscriptionRegistry.get(system);
-    this.registry = PeerRegistry.get(system);
-    this.startDeadline = registry.nanoTime() + startTime.toNanos();
-    // Wait longer than the client's actor does, so that the actor's reply arrives before this
-    // timeout expires.
-    this.timeout = settings.timeout().plus(settings.resendAfter());
+  private RaftClient(ClientHandle handle, Optional<Duration> timeout) {
+    this.handle = handle;
+    this.timeout = timeout;
   }
 
   /**
@@ -104,16 +77,35 @@ public final class RaftClient {
    * closed}.
    */
   public static RaftClient start(RaftGroup group) {
-    var behavior = create(group);
-    var system = group.admin().groupPeers().system();
-    var name = group.admin().name();
-    var client =
-        system.systemActorOf(
-            behavior,
-            "raft-client-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
-            RaftDispatchers.PEERS);
+    var admin = requireNonNull(group, "group must not be null").admin();
     return new RaftClient(
-        system, name, client, group.admin().settings().client(), group.admin().startTimeLeft());
+        new ClientHandle(admin.groupPeers(), admin.settings(), admin::startTimeLeft, () -> {}),
+        Optional.empty());
+  }
+
+  /**
+   * Starts a client that only connects outward. The actor system needs no remoting and no open
+   * port, and may be behind NAT. The client learns the other members from the nodes that it
+   * reaches, and follows changes of the members and their addresses. It uses TLS if {@code
+   * pekko-raft.tls} names a certificate.
+   *
+   * <p>The method does not wait for a connection. If no node answers, requests fail with {@link
+   * RaftException.NotLeader}, whose message says what happened at each address.
+   *
+   * @param group the name of a plain group or a machine group
+   * @param addresses {@code host:port} of one or more nodes on which the application has spawned,
+   *     joined or initialized the group. For a node with remoting, the port is the remoting port
+   *     plus {@code pekko-raft.node.tcp.port-offset}
+   * @throws IllegalArgumentException if the name, an address or a TLS file is invalid
+   */
+  public static RaftClient connect(ActorSystem<?> system, String group, List<String> addresses) {
+    requireNonNull(system, "system must not be null");
+    requireNonNull(group, "group must not be null");
+    requireNonNull(addresses, "addresses must not be null");
+    var settings = RaftSettings.create(system).values();
+    var peers = OutsidePeers.connect(system, group, addresses);
+    return new RaftClient(
+        new ClientHandle(peers, settings, () -> Duration.ZERO, peers::close), Optional.empty());
   }
 
   /**
@@ -122,18 +114,35 @@ public final class RaftClient {
    */
   @ApiMayChange
   public static Behavior<RaftClientRequest> create(RaftGroup group) {
-    Objects.requireNonNull(group, "group must not be null");
-    var peers = group.admin().groupPeers();
-    return Behaviors.setup(context ->
-        RaftClientActor.create(
-            new ClientSetup(
-                peers.group(),
-                peers::all,
-                group.admin().settings(),
-                peers.forActor(),
-                PeerRegistry.get(peers.system())::nanoTime,
-                new SplittableRandom(ThreadLocalRandom.current().nextLong())),
-            group.admin().startTimeLeft()));
+    var admin = requireNonNull(group, "group must not be null").admin();
+    return ClientHandle.actor(admin.groupPeers(), admin.settings(), admin::startTimeLeft);
+  }
+
+  /**
+   * Creates the behavior of a client actor like {@link #create}. The actor has a session of its own
+   * and the configured timeout. It shares this client's connections, so stop it before you close
+   * this client.
+   */
+  @ApiMayChange
+  public Behavior<RaftClientRequest> newActor() {
+    return handle.newActor();
+  }
+
+  /**
+   * Returns this client with another timeout for each command and query. Both objects share the
+   * session, the order of commands and {@link #close}, so the call is cheap enough for one request:
+   * {@code client.withTimeout(Duration.ofMillis(200)).read(query)}.
+   *
+   * @param timeout positive, and at most one day
+   * @throws IllegalArgumentException if {@code timeout} is outside that range
+   */
+  public RaftClient withTimeout(Duration timeout) {
+    requireNonNull(timeout, "timeout must not be null");
+    if (!timeout.isPositive() || timeout.compareTo(MAX_TIMEOUT) > 0) {
+      throw new IllegalArgumentException(
+          "timeout must be more than 0 and at most one day, but was " + timeout + ".");
+    }
+    return new RaftClient(handle, Optional.of(timeout));
   }
 
   /**
@@ -145,12 +154,7 @@ public final class RaftClient {
    *     IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
-    Objects.requireNonNull(command, "command must not be null");
-    if (isClosed()) {
-      return CompletableFuture.failedFuture(RaftClientActor.clientClosedError(group));
-    }
-    return subscriptions.whenOpen(
-        group, () -> send(replyTo -> new RaftClientRequest.Propose<>(command, replyTo)));
+    return handle.propose(requireNonNull(command, "command must not be null"), timeout);
   }
 
   /**
@@ -166,77 +170,71 @@ public final class RaftClient {
 
   /** Runs a query like {@link #read(Query)}, but with the given consistency. */
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
-    Objects.requireNonNull(query, "query must not be null");
-    Objects.requireNonNull(consistency, "consistency must not be null");
-    return ask(replyTo -> new RaftClientRequest.Read<>(query, consistency, replyTo));
+    requireNonNull(query, "query must not be null");
+    requireNonNull(consistency, "consistency must not be null");
+    return handle.read(query, consistency, timeout, IndexedResult::result);
   }
 
-  private <Result> CompletionStage<Result> ask(
-      Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
-    return isClosed()
-        ? CompletableFuture.failedFuture(RaftClientActor.clientClosedError(group))
-        : send(request);
+  /**
+   * Runs a linearizable query, and also returns the log index of the state that the query saw. See
+   * {@link RaftGroup#readWithIndex}.
+   */
+  public <Result> CompletionStage<IndexedResult<Result>> readWithIndex(Query<Result> query) {
+    requireNonNull(query, "query must not be null");
+    return handle.read(query, ReadConsistency.linearizable(), timeout, Function.identity());
   }
 
-  private boolean isClosed() {
-    return closeResult.get() != null || system.whenTerminated().isCompleted();
+  /**
+   * Returns a source of the values that are published after a log index, like {@link
+   * RaftGroup#subscribe(Class, LogIndex)}. All subscriptions of a client fail with an {@link
+   * IllegalStateException} when the client is closed.
+   */
+  public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, LogIndex after) {
+    requireNonNull(after, "after must not be null");
+    return notifications(type, Optional.of(after), UnaryOperator.identity())
+        .mapMaterializedValue(opened -> NotUsed.getInstance());
   }
 
-  private <Result> CompletionStage<Result> send(
-      Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
-    var result = new CompletableFuture<Result>();
-    LocalAsk.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, currentTimeout())
-        .whenComplete((reply, failure) -> complete(result, reply, failure));
-    return result;
+  /** Returns a source of the values from now on, like {@link RaftGroup#subscribe(Class)}. */
+  public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(Class<T> type) {
+    return notifications(type, Optional.empty(), UnaryOperator.identity());
   }
 
-  private Duration currentTimeout() {
-    return timeout.plusNanos(Math.max(0, startDeadline - registry.nanoTime()));
+  /** Returns a source of the values that are published under some keys, after a log index. */
+  public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, Keys keys, LogIndex after) {
+    requireNonNull(keys, "keys must not be null");
+    requireNonNull(after, "after must not be null");
+    return notifications(type, Optional.of(after), start -> start.withKeys(keys))
+        .mapMaterializedValue(opened -> NotUsed.getInstance());
   }
 
-  private <Result> void complete(
-      CompletableFuture<Result> result, StatusReply<Result> reply, @Nullable Throwable failure) {
-    if (failure == null && reply.isSuccess()) {
-      result.complete(reply.getValue());
-    } else if (failure == null) {
-      result.completeExceptionally(reply.getError());
-    } else if (failure instanceof TimeoutException) {
-      result.completeExceptionally(
-          new RaftException.OutcomeUnknown(
-              "The client of group "
-                  + group
-                  + " did not answer within "
-                  + timeout.toMillis()
-                  + " ms: it has stopped, or this process is overloaded. A command may have taken"
-                  + " effect."));
-    } else {
-      result.completeExceptionally(failure);
-    }
+  /** Returns a source of the values that are published under some keys from now on. */
+  public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(
+      Class<T> type, Keys keys) {
+    requireNonNull(keys, "keys must not be null");
+    return notifications(type, Optional.empty(), start -> start.withKeys(keys));
+  }
+
+  private <T> Source<Notification<T>, CompletionStage<LogIndex>> notifications(
+      Class<T> type, Optional<LogIndex> after, UnaryOperator<SubscriptionStart> options) {
+    return handle.subscribe(requireNonNull(type, "type must not be null"), after, options);
+  }
+
+  /** Returns the time of this process's monotonic clock; see {@link RaftGroup#nanoTime}. */
+  public long nanoTime() {
+    return handle.nanoTime();
   }
 
   /**
    * Closes the client. Further requests fail with an {@link IllegalStateException}. The client
-   * waits for the replies to the requests in flight, closes its session, and stops.
+   * waits for the replies to the requests in flight, closes its session and its connections, and
+   * stops.
    *
    * @return a future that completes when the client has stopped. It normally completes within twice
-   *     {@code pekko-raft.client.timeout}, plus a margin of 2 s. For a group that has just been
-   *     started, add the remainder of the 30 s that the group is given to elect its first leader
+   *     the timeout, plus a margin of 2 s. For a group that has just been started, add the
+   *     remainder of the 30 s that the group is given to elect its first leader
    */
   public CompletionStage<Done> close() {
-    var newCloseResult = new CompletableFuture<Done>();
-    if (closeResult.compareAndSet(null, newCloseResult)) {
-      // Use whenOpen as propose does, so that the close request does not overtake commands that are
-      // queued there. whenOpen queues this actor system's commands while a new subscription (see
-      // RaftGroup.subscribe) asks the group for its current log index. The subscriber could
-      // otherwise miss the values that these commands publish.
-      subscriptions
-          .whenOpen(
-              group,
-              () ->
-                  LocalAsk.<RaftClientRequest, Done>ask(
-                      system, client, RaftClientRequest.Close::new, currentTimeout().plus(timeout)))
-          .whenComplete((done, ignoredFailure) -> newCloseResult.complete(Done.done()));
-    }
-    return closeResult.get();
+    return handle.close();
   }
 }

@@ -29,6 +29,7 @@ import io.pekkoraft.internal.core.group.PeerDataCheck;
 import io.pekkoraft.internal.core.group.PeerFactory;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.PeerStorage;
+import io.pekkoraft.internal.core.group.ServedPeers;
 import io.pekkoraft.internal.core.group.SubscriptionRegistry;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.SubscriptionStart;
@@ -408,6 +409,7 @@ public final class RaftGroup {
         system, name, self, PeerId.sorted(nodes.keySet()), settings.values());
     requireCanSpawn(system, name, Set.of(self), machine, settings);
     PeerRegistry.get(system).useNodes(name, nodes);
+    ServedPeers.allow(system, name, settings.values(), () -> true);
     AddressChanges.load(system, name, self, nodes, settings.values());
   }
 

@@ -2,7 +2,6 @@ package io.pekkoraft.lock;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
-import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.lock.Claimant.Signal;
 import io.pekkoraft.lock.LockProtocol.Report;
 import io.pekkoraft.protocol.RaftClientRequest;
@@ -90,7 +89,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
 
   private final TimerScheduler<Message> timers;
   private final String id;
-  private final RaftGroup group;
+  private final LockGroup group;
   private final Claimant.Environment environment;
   private final Runnable onStop;
   private final Map<String, ActorRef<Claimant.Message>> claimants = new LinkedHashMap<>();
@@ -103,7 +102,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
       String id,
-      RaftGroup group,
+      LockGroup group,
       Claimant.Environment environment,
       Runnable onStop) {
     super(context);
@@ -128,14 +127,14 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
    */
   static Behavior<Message> create(
       String id,
-      RaftGroup group,
+      LockGroup group,
       ActorRef<RaftClientRequest> client,
       Function<ActorRef<CommandSender.Message>, Claimant.Environment> environment,
       Runnable onStop) {
     return Behaviors.setup(context -> {
       var sender =
           context.spawn(
-              CommandSender.create(client, group::nanoTime),
+              CommandSender.create(client, group.clock()),
               "sender",
               DispatcherSelector.sameAsParent());
       return Behaviors.withTimers(
@@ -200,7 +199,8 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
     var self = getContext().getSelf();
     var running =
         group
-            .subscribe(Report.class, LogIndex.of(after))
+            .reports()
+            .apply(LogIndex.of(after))
             .mapConcat(Notification::values)
             .filter(report -> report.claim().startsWith(id))
             .viaMat(KillSwitches.single(), Keep.right())

@@ -61,7 +61,7 @@ public final class Locks {
   private static final DispatcherSelector ACTORS =
       DispatcherSelector.fromConfig("pekko-raft.dispatcher");
 
-  private final RaftGroup group;
+  private final LockGroup group;
   private final ActorRef<LockClient.Message> actor;
   private final OpenRequests open;
   private final Executor jobs;
@@ -92,7 +92,7 @@ public final class Locks {
   }
 
   private Locks(
-      RaftGroup group,
+      LockGroup group,
       ActorRef<LockClient.Message> actor,
       OpenRequests open,
       Executor jobs,
@@ -119,8 +119,20 @@ public final class Locks {
    * @param group a Raft group that runs {@link #stateMachine}. Its peers may run on any nodes
    */
   public static Locks start(ActorSystem<?> system, RaftGroup group) {
+    return start(system, LockGroup.of(requireNonNull(group, "group must not be null")));
+  }
+
+  /**
+   * Starts a client like {@link #start(ActorSystem, RaftGroup)}, which reaches the group through a
+   * {@link RaftClient}, for example one that only {@linkplain RaftClient#connect connects outward}.
+   * Close the locks before you close {@code client}.
+   */
+  public static Locks start(ActorSystem<?> system, RaftClient client) {
+    return start(system, LockGroup.of(requireNonNull(client, "client must not be null")));
+  }
+
+  private static Locks start(ActorSystem<?> system, LockGroup group) {
     requireNonNull(system, "system must not be null");
-    requireNonNull(group, "group must not be null");
     // Build the UUID from ThreadLocalRandom, so that the runs of the test kit's Simulation are
     // repeatable. The simulation seeds this generator, but not the generator of UUID.randomUUID.
     var random = ThreadLocalRandom.current();
@@ -137,10 +149,10 @@ public final class Locks {
             LockClient.create(
                 system.address().hostPort() + "/" + uuid,
                 group,
-                system.systemActorOf(RaftClient.create(group), "raft-locks-client-" + uuid, ACTORS),
+                system.systemActorOf(group.client(), "raft-locks-client-" + uuid, ACTORS),
                 sender ->
                     new Claimant.Environment(
-                        sender, group::nanoTime, callbacks, holders, clientTimeout),
+                        sender, group.clock(), callbacks, holders, clientTimeout),
                 () -> actorStopped.complete(Done.done())),
             "raft-locks-" + uuid,
             ACTORS);
@@ -306,7 +318,7 @@ public final class Locks {
    * operator. Each description starts with the address of the actor system that requested the lock.
    */
   public CompletionStage<List<String>> contenders(String name) {
-    return group.read(new GetClaims(requireName(name))).thenApply(Claims::ids);
+    return group.claims().apply(new GetClaims(requireName(name))).thenApply(Claims::ids);
   }
 
   /**

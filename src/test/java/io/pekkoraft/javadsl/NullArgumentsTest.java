@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
@@ -15,8 +16,10 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -24,6 +27,8 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.TestInstance;
@@ -50,6 +55,9 @@ class NullArgumentsTest {
           Map.entry(PeerId.class, PeerId.of("p1")),
           Map.entry(Address.class, new Address("raft", "shop", "127.0.0.1", 1)),
           Map.entry(Set.class, PEERS),
+          Map.entry(List.class, List.of("127.0.0.1:1")),
+          Map.entry(Keys.class, Keys.all()),
+          Map.entry(ActorContext.class, contextOfAnActor()),
           Map.entry(Map.class, Map.of()),
           Map.entry(Supplier.class, (Supplier<?>) SumMachine::new),
           Map.entry(RaftSettings.class, RaftSettings.create(kit.system())),
@@ -68,6 +76,16 @@ class NullArgumentsTest {
           Map.entry(RaftAdmin.class, RaftGroup.of(kit.system(), "group", PEERS).admin()),
           Map.entry(
               RaftClient.class, RaftClient.start(RaftGroup.of(kit.system(), "group", PEERS))));
+
+  private ActorContext<?> contextOfAnActor() {
+    var context = new CompletableFuture<ActorContext<?>>();
+    kit.spawn(
+        Behaviors.setup(own -> {
+          context.complete(own);
+          return Behaviors.empty();
+        }));
+    return context.join();
+  }
 
   static Stream<Arguments> parameters() {
     return Stream.of(

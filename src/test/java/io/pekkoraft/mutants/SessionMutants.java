@@ -124,9 +124,9 @@ final class SessionMutants {
                 Scenario.EXPIRING_SESSIONS,
                 edit(
                     "ClientCommands",
-                    "hadNoEffect ? requests.noEffectError(refusal) :"
-                        + " requests.outcomeUnknownError()",
-                    "requests.noEffectError(refusal)"))
+                    "hadNoEffect ? requests.noEffectError(refusal, submission.timeout()) :"
+                        + " requests.outcomeUnknownError(submission.timeout())",
+                    "requests.noEffectError(refusal, submission.timeout())"))
             .withFirstSeed(11),
         mutant(
             "a client assumes that an unanswered attempt had no effect",

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.outside.ClientAccess;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -14,6 +15,7 @@ public final class DeletedGroups {
   /** Call this method once the node has neither a running peer of the group nor its data. */
   public static void forget(ActorSystem<?> system, String group) {
     RaftNode.find(system).ifPresent(node -> node.forget(group));
+    ClientAccess.get(system).forget(group);
     LocalManualTimePeers.forget(system, group);
     GroupNames.get(system).release(group);
   }

@@ -48,7 +48,7 @@ public record GroupPeers(
     SortedSet<PeerId> named,
     Supplier<Optional<String>> whyClosed,
     boolean repliesDirectly)
-    implements PeerTransport {
+    implements GroupTransport {
 
   /**
    * Creates an instance for a caller whose callbacks may block. Replies are passed on by the
@@ -72,6 +72,7 @@ public record GroupPeers(
    * mailbox. Replies are passed on by the thread that receives them, so they arrive even while the
    * application blocks all threads of the callback dispatcher.
    */
+  @Override
   public PeerTransport forActor() {
     return new GroupPeers(system, group, named, whyClosed, true);
   }
@@ -80,6 +81,7 @@ public record GroupPeers(
    * Returns the peers that the application has specified, and all other peers of the group that are
    * known to this actor system. The list is empty while {@code whyClosed} supplies a reason.
    */
+  @Override
   public List<PeerId> all() {
     if (whyClosed.get().isPresent()) {
       return List.of();

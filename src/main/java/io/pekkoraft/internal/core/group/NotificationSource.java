@@ -49,7 +49,7 @@ public final class NotificationSource<T>
         SourceShape<Notification<T>>, CompletionStage<LogIndex>> {
   private final Outlet<Notification<T>> out = Outlet.create("NotificationSource.out");
   private final SourceShape<Notification<T>> shape = SourceShape.of(out);
-  private final GroupPeers peers;
+  private final GroupTransport peers;
   private final PeerSettings settings;
   private final Class<T> type;
   private final Supplier<SubscriptionStart> start;
@@ -61,7 +61,10 @@ public final class NotificationSource<T>
    *     materialization
    */
   public NotificationSource(
-      GroupPeers peers, PeerSettings settings, Class<T> type, Supplier<SubscriptionStart> start) {
+      GroupTransport peers,
+      PeerSettings settings,
+      Class<T> type,
+      Supplier<SubscriptionStart> start) {
     this.peers = peers;
     this.settings = settings;
     this.type = type;

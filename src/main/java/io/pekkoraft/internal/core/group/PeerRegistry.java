@@ -340,6 +340,25 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return address.isPresent();
   }
 
+  /**
+   * Sends a request that has arrived over the network to a local peer.
+   *
+   * @param callback called once, on the thread that replies or that detects the timeout
+   * @return false if the peer does not run here or is about to be stopped
+   */
+  boolean askLocal(
+      PeerKey peer,
+      Function<ActorRef<Object>, ClientMessage> message,
+      Duration timeout,
+      BiConsumer<@Nullable Object, @Nullable Throwable> callback) {
+    var local = peers.get(peer);
+    if (local == null || !local.acceptsRequests()) {
+      return false;
+    }
+    ask.ask(local.actor, local::send, message, deadlineAfter(timeout), Runnable::run, callback);
+    return true;
+  }
+
   // The cast is safe because a peer answers a request with the request's reply type.
   @SuppressWarnings("unchecked")
   private static <R> CompletableFuture<R> castReply(CompletableFuture<Object> reply) {

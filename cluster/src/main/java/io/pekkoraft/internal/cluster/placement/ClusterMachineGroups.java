@@ -12,6 +12,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.MachineState;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.GroupNames;
+import io.pekkoraft.internal.core.group.ServedPeers;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
@@ -72,6 +73,7 @@ final class ClusterMachineGroups implements MachineGroups {
     // Creating the group's client also tells the transport how to locate the group's peers.
     groups.of(name);
     known.machines().add(name, checked);
+    ServedPeers.allow(system, name, checked.settings(), () -> whyClosed(name).isEmpty());
     return InternalGroups.placed(system, name, settings, () -> whyClosed(name));
   }
 

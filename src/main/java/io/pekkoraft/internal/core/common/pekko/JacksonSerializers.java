@@ -69,4 +69,9 @@ public final class JacksonSerializers {
       throw e.getCause();
     }
   }
+
+  /** Reverses the compression that a Jackson serializer has applied to its output. */
+  public static byte[] decompress(Serializer jackson, byte[] bytes) {
+    return ((JacksonSerializer) jackson).decompress(bytes);
+  }
 }

@@ -4,6 +4,7 @@ import io.pekkoraft.IndexedResult;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
 import io.pekkoraft.protocol.RaftClientRequest.Propose;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -47,7 +48,7 @@ final class ClientCommands {
    * @param deadline the time at which the command times out, measured by {@link
    *     ClientSetup#nanoTime}
    */
-  private record Submission<R>(long arrival, Propose<R> request, long deadline) {}
+  private record Submission<R>(long arrival, Propose<R> request, Duration timeout, long deadline) {}
 
   ClientCommands(
       ClientSetup setup, RequestRetrier requests, ClientSession session, ClientReads reads) {
@@ -62,8 +63,8 @@ final class ClientCommands {
     return waiting.size();
   }
 
-  void propose(Propose<?> request, long deadline) {
-    waiting.put(++arrivals, new Submission<>(arrivals, request, deadline));
+  void propose(Propose<?> request, Duration timeout, long deadline) {
+    waiting.put(++arrivals, new Submission<>(arrivals, request, timeout, deadline));
     sendDue();
   }
 
@@ -115,17 +116,20 @@ final class ClientCommands {
   /** Fails the commands that have timed out while waiting in the queue. */
   void tick() {
     var now = setup.nanoTime().getAsLong();
-    // Check only the head of the queue, because the oldest command normally times out first. The
-    // exception is a command that arrived while the client was waiting for the group's first
-    // leader, because RaftClientActor may give such a command a later deadline. The commands behind
-    // it may then be failed later than their own deadlines.
-    while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
-      failWithoutEffect(waiting.remove(waiting.firstKey()));
+    // Check the whole queue, because each command may have a timeout of its own.
+    for (var each = waiting.values().iterator(); each.hasNext(); ) {
+      var submission = each.next();
+      if (now - submission.deadline() >= 0) {
+        each.remove();
+        failWithoutEffect(submission);
+      }
     }
   }
 
   private void failWithoutEffect(Submission<?> submission) {
-    reply(submission, StatusReply.error(requests.noEffectError(session.openingRefusal())));
+    reply(
+        submission,
+        StatusReply.error(requests.noEffectError(session.openingRefusal(), submission.timeout())));
   }
 
   private void failWaiting(Throwable failure) {
@@ -180,7 +184,7 @@ final class ClientCommands {
         commandSequence.markEnded(sequence);
         waiting.put(submission.arrival(), submission);
       } else {
-        complete(StatusReply.error(requests.outcomeUnknownError()));
+        complete(StatusReply.error(requests.outcomeUnknownError(submission.timeout())));
       }
     }
 
@@ -188,7 +192,9 @@ final class ClientCommands {
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
       complete(
           StatusReply.error(
-              hadNoEffect ? requests.noEffectError(refusal) : requests.outcomeUnknownError()));
+              hadNoEffect
+                  ? requests.noEffectError(refusal, submission.timeout())
+                  : requests.outcomeUnknownError(submission.timeout())));
     }
 
     /**

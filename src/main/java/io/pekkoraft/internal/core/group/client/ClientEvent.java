@@ -1,10 +1,18 @@
 package io.pekkoraft.internal.core.group.client;
 
+import io.pekkoraft.IndexedResult;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.protocol.RaftClientRequest;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * An internal message of {@link RaftClientActor}: either a reply from a peer or a timer message.
+ * An internal message of {@link RaftClientActor}: a reply from a peer, a timer message, or a
+ * request from the methods of {@code RaftClient}.
  */
 public sealed interface ClientEvent {
   /**
@@ -14,6 +22,18 @@ public sealed interface ClientEvent {
    * @param attempt the number of the attempt that was answered, starting at 1
    */
   record PeerReply(long request, int attempt, PeerId from, StatusReply<?> reply)
+      implements ClientEvent {}
+
+  /** A command that may have a timeout of its own. */
+  record TimedPropose(RaftClientRequest.Propose<?> request, Optional<Duration> timeout)
+      implements ClientEvent {}
+
+  /** A read that may have a timeout of its own, and whose reply includes the log index. */
+  record TimedRead<R>(
+      Query<R> query,
+      ReadConsistency consistency,
+      Optional<Duration> timeout,
+      ActorRef<StatusReply<IndexedResult<R>>> replyTo)
       implements ClientEvent {}
 
   enum TimerKey implements ClientEvent {

@@ -2,11 +2,16 @@ package io.pekkoraft.internal.core.group.client;
 
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.core.group.client.ClientEvent.TimedRead;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import io.pekkoraft.protocol.RaftClientRequest.Read;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -27,39 +32,63 @@ final class ClientReads {
     highestSeen = highestSeen.max(index);
   }
 
-  <R> void read(Read<R> request, long deadline) {
+  <R> void read(Read<R> request, Duration timeout, long deadline) {
+    send(
+        request.query(),
+        request.consistency(),
+        deadline,
+        new ReadCallback<>(request.replyTo(), IndexedResult::result, timeout));
+  }
+
+  <R> void read(TimedRead<R> request, Duration timeout, long deadline) {
+    send(
+        request.query(),
+        request.consistency(),
+        deadline,
+        new ReadCallback<>(request.replyTo(), Function.identity(), timeout));
+  }
+
+  private <R> void send(
+      Query<R> query, ReadConsistency requested, long deadline, ReadCallback<R, ?> callback) {
     var consistency =
-        request.consistency() instanceof ReadConsistency.Session
+        requested instanceof ReadConsistency.Session
             ? ReadConsistency.atLeast(highestSeen)
-            : request.consistency();
+            : requested;
     var needsLeader =
         consistency instanceof ReadConsistency.Linearizable
             || consistency instanceof ReadConsistency.Lease;
     requests.add(
         new PendingRequest<IndexedResult<R>>(
-            replyTo -> new ReadWithIndex<>(request.query(), consistency, replyTo),
+            replyTo -> new ReadWithIndex<>(query, consistency, replyTo),
             needsLeader ? PendingRequest.Target.LEADER : PendingRequest.Target.ANY_PEER,
             PendingRequest.Retry.UNTIL_DEADLINE,
             deadline,
-            new ReadCallback<>(request)));
+            callback));
   }
 
-  private final class ReadCallback<R> implements PendingRequest.Callback<IndexedResult<R>> {
-    private final Read<R> request;
+  private final class ReadCallback<R, A> implements PendingRequest.Callback<IndexedResult<R>> {
+    private final ActorRef<StatusReply<A>> requester;
+    private final Function<IndexedResult<R>, A> answer;
+    private final Duration timeout;
 
-    private ReadCallback(Read<R> request) {
-      this.request = request;
+    private ReadCallback(
+        ActorRef<StatusReply<A>> requester,
+        Function<IndexedResult<R>, A> answer,
+        Duration timeout) {
+      this.requester = requester;
+      this.answer = answer;
+      this.timeout = timeout;
     }
 
     @Override
     public void succeeded(IndexedResult<R> reply) {
       recordSeen(reply.index());
-      request.replyTo().tell(StatusReply.success(reply.result()));
+      requester.tell(StatusReply.success(answer.apply(reply)));
     }
 
     @Override
     public void failed(Throwable failure) {
-      request.replyTo().tell(StatusReply.error(failure));
+      requester.tell(StatusReply.error(failure));
     }
 
     /**
@@ -68,7 +97,7 @@ final class ClientReads {
      */
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-      request.replyTo().tell(StatusReply.error(requests.noEffectError(refusal)));
+      requester.tell(StatusReply.error(requests.noEffectError(refusal, timeout)));
     }
   }
 }

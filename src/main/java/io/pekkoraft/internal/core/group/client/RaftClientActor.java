@@ -4,6 +4,8 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
+import io.pekkoraft.internal.core.group.client.ClientEvent.TimedPropose;
+import io.pekkoraft.internal.core.group.client.ClientEvent.TimedRead;
 import io.pekkoraft.internal.core.group.client.ClientEvent.TimerKey;
 import io.pekkoraft.protocol.RaftClientRequest;
 import io.pekkoraft.protocol.RaftClientRequest.Close;
@@ -12,6 +14,7 @@ import io.pekkoraft.protocol.RaftClientRequest.Read;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -93,7 +96,9 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   public Receive<Object> createReceive() {
     return newReceiveBuilder()
         .onMessage(PeerReply.class, this::onReply)
-        .onMessage(Propose.class, this::onPropose)
+        .onMessage(TimedPropose.class, timed -> onPropose(timed.request(), timed.timeout()))
+        .onMessage(TimedRead.class, this::onTimedRead)
+        .onMessage(Propose.class, request -> onPropose(request, Optional.empty()))
         .onMessage(Read.class, this::onRead)
         .onMessageEquals(TimerKey.TICK, this::onTick)
         .onMessageEquals(TimerKey.KEEP_ALIVE, this::onKeepAlive)
@@ -104,16 +109,24 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   // Requests from the client's callers.
 
-  private Behavior<Object> onPropose(Propose<?> request) {
+  private Behavior<Object> onPropose(Propose<?> request, Optional<Duration> timeout) {
     if (admit(request.replyTo())) {
-      commands.propose(request, deadline());
+      commands.propose(request, timeout.orElse(settings.timeout()), deadline(timeout));
     }
     return Behaviors.same();
   }
 
   private Behavior<Object> onRead(Read<?> request) {
     if (admit(request.replyTo())) {
-      reads.read(request, deadline());
+      reads.read(request, settings.timeout(), deadline(Optional.empty()));
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> onTimedRead(TimedRead<?> request) {
+    if (admit(request.replyTo())) {
+      var timeout = request.timeout();
+      reads.read(request, timeout.orElse(settings.timeout()), deadline(timeout));
     }
     return Behaviors.same();
   }
@@ -215,12 +228,14 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return requests.size() + commands.waitingCount();
   }
 
-  private long deadline() {
+  private long deadline(Optional<Duration> ownTimeout) {
     var now = now();
     if (requests.leader().isPresent() || now - startDeadline > 0) {
       startDeadline = now;
     }
-    return startDeadline + settings.timeout().toNanos();
+    return ownTimeout.isPresent()
+        ? now + ownTimeout.get().toNanos()
+        : startDeadline + settings.timeout().toNanos();
   }
 
   private long now() {

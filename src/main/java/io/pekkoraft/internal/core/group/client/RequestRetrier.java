@@ -414,7 +414,7 @@ public final class RequestRetrier {
    * effect. The result is {@code refusal} if that contains an error other than {@code NotLeader},
    * and otherwise a {@code NotLeader} that explains the probable cause.
    */
-  RaftException noEffectError(Optional<RaftException> refusal) {
+  RaftException noEffectError(Optional<RaftException> refusal, Duration timeout) {
     return refusal
         .filter(reason -> !(reason instanceof NotLeader))
         .orElseGet(() ->
@@ -424,8 +424,8 @@ public final class RequestRetrier {
                     + " "
                     + peers
                     + " served the request before the client gave up. The timeout is "
-                    + SettingsReader.text(settings.timeout())
-                    + " (pekko-raft.client.timeout). The request had no effect, so you can"
+                    + describe(timeout)
+                    + ". The request had no effect, so you can"
                     + " repeat it. "
                     + whyNotServed(),
                 Optional.empty()));
@@ -440,14 +440,18 @@ public final class RequestRetrier {
   }
 
   /** Returns the error for a command that received no result, but may have taken effect. */
-  OutcomeUnknown outcomeUnknownError() {
+  OutcomeUnknown outcomeUnknownError(Duration timeout) {
     return new OutcomeUnknown(
         "The command was sent to group "
             + setup.group()
             + ", but the client received no result. It may have taken effect or may"
             + " still do so, at most once. The timeout is "
-            + SettingsReader.text(settings.timeout())
-            + " (pekko-raft.client.timeout). Repeat the command only if it does no harm when it"
-            + " takes effect twice.");
+            + describe(timeout)
+            + ". Repeat the command only if it does no harm when it takes effect twice.");
+  }
+
+  private String describe(Duration timeout) {
+    return SettingsReader.text(timeout)
+        + (timeout.equals(settings.timeout()) ? " (pekko-raft.client.timeout)" : "");
   }
 }

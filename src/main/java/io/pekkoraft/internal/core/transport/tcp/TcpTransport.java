@@ -77,6 +77,7 @@ public final class TcpTransport implements NodeTransport {
   private final boolean isNetworkTrusted;
   private final Optional<SocketAddress> localAddress;
   private final Optional<NodeTls> tls;
+  private final ClientPort clientPort;
   private final FrameFormat format;
   private final Executor blockingExecutor;
   private final SocketImplementation sockets = SocketImplementation.best();
@@ -120,6 +121,9 @@ public final class TcpTransport implements NodeTransport {
     this.format = new FrameFormat(new NodeMessageSerializer(system));
     this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
     this.tls = NodeTls.of(system, settings.boundAddress(system.settings().config(), self));
+    this.clientPort =
+        new ClientPort(
+            system, settings, tls, (from, cause) -> this.listener.malformed(from, cause));
     this.loops = EventLoops.acquire(system.settings());
     this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
     system.registerOnTermination(this::disconnect);
@@ -141,7 +145,7 @@ public final class TcpTransport implements NodeTransport {
             .channel(sockets.server())
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childHandler(initializer(this::setUpInbound))
+            .childHandler(initializer(this::accept))
             .bind(bindAddress)
             .awaitUninterruptibly();
     if (!bindFuture.isSuccess()) {
@@ -187,7 +191,7 @@ public final class TcpTransport implements NodeTransport {
       return;
     }
     outbound.values().forEach(OutboundConnection::close);
-    channels.close();
+    channels.close().addListener(closed -> clientPort.close());
     acceptLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     loops.release();
   }
@@ -201,8 +205,12 @@ public final class TcpTransport implements NodeTransport {
     };
   }
 
-  private void setUpInbound(ChannelPipeline pipeline) {
+  private void accept(ChannelPipeline pipeline) {
     channels.add(pipeline.channel());
+    clientPort.accept(pipeline, this::setUpInbound);
+  }
+
+  private void setUpInbound(ChannelPipeline pipeline) {
     var connection =
         new InboundConnection(
             self,

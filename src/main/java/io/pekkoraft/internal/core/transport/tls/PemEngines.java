@@ -68,7 +68,7 @@ record PemEngines(TlsContexts contexts) implements TlsEngines {
    * Returns the common name and the DNS subject alternative names of the first certificate in a
    * chain.
    */
-  private static Set<String> names(Certificate[] chain) throws SSLException {
+  static Set<String> names(Certificate[] chain) throws SSLException {
     var names = new HashSet<String>();
     var first = (X509Certificate) chain[0];
     try {

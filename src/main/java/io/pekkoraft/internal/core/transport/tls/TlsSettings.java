@@ -59,7 +59,7 @@ public record TlsSettings(
             InternalLimits.ofNode(config).tlsReloadInterval()));
   }
 
-  private static Path readableFile(Config tls, String key) {
+  static Path readableFile(Config tls, String key) {
     var file = Path.of(tls.getString(key)).toAbsolutePath().normalize();
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new IllegalArgumentException(

@@ -1,0 +1,129 @@
+package io.pekkoraft.internal.core.transport.outside;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Derives from the views of the connected nodes where an outside client finds each peer, and to
+ * which nodes it should connect. Not thread-safe.
+ *
+ * <p>A peer is reached through the node that says it runs the peer. An address that a node reports
+ * for another peer is only a place to look, so an outdated address does no harm, and a seed may be
+ * a forwarded port. The <em>seeds</em> are the addresses that the application has named.
+ *
+ * <p>The client stays with the group id that it has met first, because another group of the same
+ * name may take over the address of a former member. It changes to another id, as after a restore,
+ * only if no node reports the old id and a seed vouches for the new one.
+ */
+final class GroupRoutes {
+  private static final int MAX_LEARNED = 2 * Configuration.MAX_PEERS;
+
+  private final List<Endpoint> seeds;
+
+  /** The addresses that nodes have reported, the least recently reported first. */
+  private final SequencedMap<Endpoint, PeerId> learned = new LinkedHashMap<>();
+
+  private Map<Endpoint, GroupView> views = Map.of();
+  private SortedMap<PeerId, Endpoint> routes = new TreeMap<>();
+  private GroupId groupId = GroupId.NONE;
+
+  GroupRoutes(List<Endpoint> seeds) {
+    this.seeds = seeds;
+  }
+
+  /** Replaces the views with those of the nodes that are connected now. */
+  void update(SequencedMap<Endpoint, GroupView> latest) {
+    views = latest;
+    if (views.values().stream().noneMatch(this::isOfGroup)) {
+      latest.entrySet().stream()
+          .filter(it -> !it.getValue().groupId().equals(GroupId.NONE) && isVouched(it.getKey()))
+          .findFirst()
+          .ifPresent(it -> groupId = it.getValue().groupId());
+    }
+    credibleViews().forEach(view -> view.peers().forEach((id, node) -> learned.putLast(node, id)));
+    while (learned.size() > MAX_LEARNED) {
+      learned.pollFirstEntry();
+    }
+    var next = new TreeMap<PeerId, Endpoint>();
+    latest.forEach((node, view) -> {
+      if (isOfGroup(view)) {
+        // A working route is kept, so that the commands in flight stay in order.
+        view.here().stream()
+            .filter(peer -> !next.containsKey(peer) || node.equals(routes.get(peer)))
+            .forEach(peer -> next.put(peer, node));
+      }
+    });
+    routes = next;
+  }
+
+  private boolean isOfGroup(GroupView view) {
+    return !groupId.equals(GroupId.NONE) && view.groupId().equals(groupId);
+  }
+
+  /** A seed without a peer, such as a cluster node without a replica, vouches for other nodes. */
+  private boolean isVouched(Endpoint node) {
+    return groupId.equals(GroupId.NONE)
+        || seeds.contains(node)
+        || seeds.stream()
+            .map(seed -> views.getOrDefault(seed, GroupView.UNKNOWN))
+            .anyMatch(view -> view.here().isEmpty() && view.peers().containsValue(node));
+  }
+
+  private List<GroupView> credibleViews() {
+    return views.values().stream()
+        .filter(view -> isOfGroup(view) || view.groupId().equals(GroupId.NONE))
+        .toList();
+  }
+
+  /**
+   * Forgets the addresses that no connected node reports. This is safe only while the leader is
+   * among those nodes, because a former member may know none of the current ones.
+   */
+  void forgetUnreported() {
+    var credible = credibleViews();
+    learned
+        .keySet()
+        .removeIf(node -> credible.stream().noneMatch(view -> view.peers().containsValue(node)));
+  }
+
+  GroupId groupId() {
+    return groupId;
+  }
+
+  /** Returns the connected node of each peer that can be reached. */
+  SortedMap<PeerId, Endpoint> routes() {
+    return routes;
+  }
+
+  /** Returns the peers that the connected nodes know, including unreachable ones. */
+  List<PeerId> peers() {
+    var peers = new TreeSet<>(routes.keySet());
+    credibleViews().forEach(view -> peers.addAll(view.peers().keySet()));
+    return List.copyOf(peers);
+  }
+
+  /** Returns the seeds, and the reported addresses of the peers that cannot be reached yet. */
+  SequencedSet<Endpoint> nodesToDial() {
+    var nodes = new LinkedHashSet<>(seeds);
+    learned.forEach((node, peer) -> {
+      if (!routes.containsKey(peer)) {
+        nodes.add(node);
+      }
+    });
+    return nodes;
+  }
+
+  boolean isKnown(Endpoint node) {
+    return seeds.contains(node) || learned.containsKey(node) || routes.containsValue(node);
+  }
+}

@@ -1,0 +1,157 @@
+package io.pekkoraft.internal.core.transport.outside;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.SessionExpired;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.transport.outside.ClientFrames.Header;
+import io.pekkoraft.internal.core.transport.request.ControlMessageFormat;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.ClientMessage.CloseSession;
+import io.pekkoraft.protocol.ClientMessage.KeepAlive;
+import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
+import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
+import io.pekkoraft.protocol.SessionId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.serialization.Serialization;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the requests of an outside client over its {@link GroupConnections}, once each. The caller
+ * finds the leader and retries. Thread-safe.
+ */
+public final class OutsideRequests {
+  private final GroupConnections connections;
+  private final RequestPayloads payloads;
+  private final ControlMessageFormat controls;
+  private final AtomicLong lastNumber = new AtomicLong();
+
+  /**
+   * The group in which each session was opened. A session's id is a log index, so in a group that
+   * was created again, the same id may belong to another client.
+   */
+  private final Map<SessionId, GroupId> sessions = new ConcurrentHashMap<>();
+
+  public OutsideRequests(GroupConnections connections, Serialization serialization) {
+    this.connections = connections;
+    this.payloads = new RequestPayloads(serialization);
+    this.controls = new ControlMessageFormat(serialization);
+  }
+
+  /**
+   * Sends a request, whose {@code replyTo} is ignored.
+   *
+   * @param onReply called once, on any thread, possibly before this method returns
+   * @return false if the peer cannot be reached, and nothing was sent
+   */
+  public boolean ask(
+      PeerId peer, ClientMessage request, Duration timeout, Consumer<StatusReply<?>> onReply) {
+    var reachable = connections.reachable();
+    var link = reachable.links().get(peer);
+    var view = link == null ? null : link.view();
+    if (link == null || view == null || !view.groupId().equals(reachable.groupId())) {
+      return false;
+    }
+    var header = new Header(lastNumber.incrementAndGet(), view.groupId(), timeout, peer);
+    ByteBuffer frame;
+    try {
+      requireSessionOf(header.groupId(), sessionOf(request));
+      frame = frameOf(header, request, view.maxRequestBytes());
+    } catch (CommandRefused | SessionExpired e) {
+      onReply.accept(StatusReply.error(e));
+      return true;
+    }
+    var isForLeader = isForLeader(request);
+    var opensSession = request instanceof ClientMessage.OpenSession;
+    link.send(
+        header.number(),
+        frame,
+        reply -> {
+          if (isForLeader && reply.isSuccess()) {
+            connections.leaderAnswered();
+          }
+          onReply.accept(opensSession ? recordSession(reply, header.groupId()) : reply);
+        });
+    return true;
+  }
+
+  private static boolean isForLeader(ClientMessage request) {
+    return request instanceof ClientMessage.SessionRequest<?>
+        || (request instanceof ReadWithIndex<?> read
+            && read.consistency() instanceof ReadConsistency.Linearizable);
+  }
+
+  private static @Nullable SessionId sessionOf(ClientMessage request) {
+    return switch (request) {
+      case ProposeOnce<?> once -> once.number().session();
+      case KeepAlive keepAlive -> keepAlive.session();
+      case CloseSession close -> close.session();
+      default -> null;
+    };
+  }
+
+  private void requireSessionOf(GroupId group, @Nullable SessionId session) {
+    if (session != null && !group.equals(sessions.get(session))) {
+      throw new SessionExpired("The group was restored or created again.");
+    }
+  }
+
+  private StatusReply<?> recordSession(StatusReply<?> reply, GroupId group) {
+    return reply.isSuccess()
+            && reply.getValue() instanceof SessionId session
+            && !sessions.computeIfAbsent(session, _ -> group).equals(group)
+        ? StatusReply.error(new OutcomeUnknown("The session has the id of an earlier session."))
+        : reply;
+  }
+
+  private ByteBuffer frameOf(Header header, ClientMessage request, int maxBytes) {
+    return switch (request) {
+      case ProposeOnce<?> once ->
+          ClientFrames.propose(header, once.number(), encode(once.command(), maxBytes));
+      case ReadWithIndex<?> read ->
+          ClientFrames.read(header, read.consistency(), encode(read.query(), maxBytes));
+      default -> ClientFrames.control(header, Bytes.wrap(controls.writeRequest(request)));
+    };
+  }
+
+  private Bytes encode(Object value, int maxBytes) {
+    try {
+      return requireFits(payloads.encode(value), maxBytes);
+    } catch (ApplicationFailure e) {
+      throw new CommandRefused(
+          CommandRefused.Reason.NOT_SERIALIZABLE,
+          RoundTripException.messageOr(
+              e.getCause(),
+              value.getClass().getName()
+                  + " can't be serialized ("
+                  + e.getMessage()
+                  + "). Make it a record that implements CborSerializable, or bind a serializer to"
+                  + " its class."),
+          e.getCause());
+    }
+  }
+
+  private static Bytes requireFits(Bytes payload, int maxBytes) {
+    if (payload.size() > maxBytes) {
+      throw new CommandRefused(
+          CommandRefused.Reason.TOO_LARGE,
+          "The request has "
+              + payload.size()
+              + " bytes, but the group's pekko-raft.proposals.max-command-size allows "
+              + maxBytes
+              + ".");
+    }
+    return payload;
+  }
+}
