@@ -269,12 +269,12 @@ class ArchitectureTest {
   }
 
   @Test
-  @DisplayName("the library has at most 186 public types, and at most 110 in its stable packages")
+  @DisplayName("the library has at most 194 public types, and at most 116 in its stable packages")
   void sizeOfTheApi() {
     var packages = publicTypes().stream().map(JavaClass::getPackageName).toList();
 
-    assertThat(packages).hasSizeLessThanOrEqualTo(186).containsAll(STABLE_PACKAGES);
-    assertThat(packages).filteredOn(STABLE_PACKAGES::contains).hasSizeLessThanOrEqualTo(110);
+    assertThat(packages).hasSizeLessThanOrEqualTo(194).containsAll(STABLE_PACKAGES);
+    assertThat(packages).filteredOn(STABLE_PACKAGES::contains).hasSizeLessThanOrEqualTo(116);
   }
 
   @Test
@@ -572,6 +572,8 @@ class ArchitectureTest {
               "io.pekkoraft.internal.store.replica",
               "io.pekkoraft.internal.store.rocksdb",
               "io.pekkoraft.internal.core.transport.tls")
+          .and() // They only pass the path of a store to the application.
+          .haveNameNotMatching(".*[.](DiskStateMachine|DiskMapFormat|KeyValueStore)([$].*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("java.nio.file..", "java.nio.channels..");

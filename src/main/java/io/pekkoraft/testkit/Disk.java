@@ -228,6 +228,19 @@ public final class Disk {
     return fails;
   }
 
+  /** Lets the stores of a {@code DiskStateMachine} on {@code node} fail, like the journal. */
+  void injectStateFaults(Node node) {
+    // A store is written far less often than the journal.
+    snapshots
+        .states()
+        .faults(certainly ->
+            storeFails(
+                node,
+                certainly
+                    || isFull()
+                    || random.nextDouble() < 20 * conditions.failureProbability()));
+  }
+
   boolean isFull() {
     return world.now() < fullUntilNanos;
   }

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandContext;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.DiskStateMachine;
 import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -11,6 +12,9 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.TimerChange;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.disk.DiskFormat;
+import io.pekkoraft.internal.core.common.disk.KeyValueStore;
+import io.pekkoraft.internal.core.common.disk.LayeredMap;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
@@ -29,6 +33,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -108,8 +113,56 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   @Override
-  public Optional<DiskState> diskState() {
+  public Optional<DiskState.Copied> diskState() {
     return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // The format belongs to the machine.
+  public Optional<DiskFormat<?>> diskFormat(Serialization serialization) {
+    if (!(machine instanceof DiskStateMachine)) {
+      return Optional.empty();
+    }
+    var disk = (DiskFormat<S>) machine.snapshotFormat(serialization);
+    return Optional.of(
+        new DiskFormat<ObservedState<S>>() {
+          @Override
+          public LayeredMap mapOf(ObservedState<S> observed) {
+            return disk.mapOf(observed.state());
+          }
+
+          @Override
+          public void write(ObservedState<S> observed, OutputStream out, MapWriter writer)
+              throws IOException {
+            writeHistory(observed, out);
+            disk.write(observed.state(), out, writer);
+          }
+
+          @Override
+          public ObservedState<S> read(InputStream in, MapReader reader) throws IOException {
+            return restoredFrom(readHistory(in), disk.read(in, reader));
+          }
+
+          @Override
+          public KeyValueStore open(Path directory) throws IOException {
+            return disk.open(directory);
+          }
+        });
+  }
+
+  private void writeHistory(ObservedState<S> observed, OutputStream out) throws IOException {
+    oracles.applied().wroteSnapshot(peer, observed.commandHistory());
+    new DataOutputStream(out).writeLong(observed.commandHistory().lastIndex().value());
+  }
+
+  private CommandHistory readHistory(InputStream in) throws IOException {
+    return oracles.applied().historyThrough(LogIndex.of(new DataInputStream(in).readLong()));
+  }
+
+  private ObservedState<S> restoredFrom(CommandHistory commandHistory, S state) {
+    lastReadFromSnapshot = new ObservedState<>(state, commandHistory);
+    oracles.states().snapshotRead(peer, commandHistory.lastIndex(), state, format);
+    return lastReadFromSnapshot;
   }
 
   @Override
@@ -158,7 +211,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
           new ObservedState<>(
               effect.newState().orElse(observed.state()),
               observed.commandHistory().append(context.index(), command));
-      if (effect.newState().isPresent() && diskState().isEmpty()) {
+      if (effect.newState().isPresent()
+          && diskState().isEmpty()
+          && !(machine instanceof DiskStateMachine)) {
         oracles.states().changed(context.index(), current.state(), format);
       }
       reportApplied(context, command, Optional.of(effect), current);
@@ -271,8 +326,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     return new SnapshotFormat<>() {
       @Override
       public void write(ObservedState<S> observed, OutputStream out) throws IOException {
-        oracles.applied().wroteSnapshot(peer, observed.commandHistory());
-        new DataOutputStream(out).writeLong(observed.commandHistory().lastIndex().value());
+        writeHistory(observed, out);
         format.write(observed.state(), out);
       }
 
@@ -297,13 +351,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
 
       @Override
       public ObservedState<S> read(InputStream in) throws IOException {
-        var commandHistory =
-            oracles.applied().historyThrough(LogIndex.of(new DataInputStream(in).readLong()));
-        lastReadFromSnapshot = new ObservedState<>(format.read(in), commandHistory);
-        oracles
-            .states()
-            .snapshotRead(peer, commandHistory.lastIndex(), lastReadFromSnapshot.state(), format);
-        return lastReadFromSnapshot;
+        return restoredFrom(readHistory(in), format.read(in));
       }
 
       /**

@@ -113,6 +113,7 @@ final class PeerProcesses {
     }
     var node = new Node(world, id, uids.merge(id, 1, Integer::sum), disks.get(id));
     nodes.put(id, node);
+    node.disk().injectStateFaults(node);
     oracles.booted(id);
     record(node, "boots");
     var machine = deployed.getOrDefault(id, machineFactory).get();

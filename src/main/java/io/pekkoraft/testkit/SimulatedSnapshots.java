@@ -7,7 +7,7 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
-import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,8 +27,9 @@ import java.util.random.RandomGenerator;
  * loss. A snapshot that has been partly received from the leader survives a crash, but a power loss
  * may truncate it. A snapshot that the peer has only partly written itself survives neither.
  */
-final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
+final class SimulatedSnapshots implements PeerFiles, CommittedSnapshots {
   private final BooleanSupplier isFull;
+  private final SimulatedStores stores;
 
   /**
    * The completely stored snapshots. The map is concurrent because the snapshot writer and reader
@@ -50,10 +51,17 @@ final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
 
   SimulatedSnapshots(BooleanSupplier isFull) {
     this.isFull = isFull;
+    this.stores = new SimulatedStores(() -> new SimulatedSnapshots(isFull));
+  }
+
+  @Override
+  public SimulatedStores states() {
+    return stores;
   }
 
   /** Simulates a power loss: truncates a partly received snapshot to a random length. */
   void losePower(RandomGenerator random) {
+    stores.losePower(random);
     partial.ifPresent(interrupted -> {
       var content = interrupted.content().toByteArray();
       interrupted.content().reset();

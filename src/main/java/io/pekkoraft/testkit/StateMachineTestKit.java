@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.DiskMap;
 import io.pekkoraft.Effect;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
@@ -93,7 +94,9 @@ public final class StateMachineTestKit<State> {
     this.mutations = SampledMutationCheck.forTests(machine, format, description -> {});
     this.applier =
         new Applier<>(
-            new Recording(machine), codec, state -> Applier.isChangedInPlace(format, state));
+            new Recording(machine),
+            codec,
+            state -> !(state instanceof DiskMap) && Applier.isChangedInPlace(format, state));
     states.check(applier.machineState(), format);
   }
 

@@ -51,7 +51,7 @@ final class ObservedReplica extends MovableStateMachine<Fence> implements NonBlo
   }
 
   @Override
-  public Optional<DiskState> diskState() {
+  public Optional<DiskState.Copied> diskState() {
     return machine.diskState();
   }
 

@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.core.group;
 
+import io.pekkoraft.DiskStateMachine;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.internal.core.common.disk.DiskFormat;
 import io.pekkoraft.internal.core.common.files.DurableStorage;
 import io.pekkoraft.internal.core.common.handler.HandlerMode;
 import io.pekkoraft.internal.core.common.pekko.JournalTimeouts;
@@ -20,6 +22,7 @@ import io.pekkoraft.internal.core.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.persistence.StoredState;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.role.Recovering;
 import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
@@ -128,7 +131,8 @@ public final class PeerFactory {
         PeerRegistry.get(system)
             .networkOf(group, id, deletedGroup)
             .filtered((to, message) -> gate.maySendTo(to));
-    SnapshotDirectories.get(system).register(group, id, settings);
+    SnapshotDirectories.get(system)
+        .register(group, id, settings, machine instanceof DiskStateMachine);
     if (simulated.isEmpty()) {
       PeerStorage.makeDiscoverable(group, id, settings);
     }
@@ -267,8 +271,19 @@ public final class PeerFactory {
             machine,
             new PekkoCommandCodec(SerializationExtension.get(system)),
             formatOf(system, machine, environment),
+            diskFormatOf(system, machine).map(StoredState::new),
             persistence,
             environment));
+  }
+
+  private static Optional<DiskFormat<?>> diskFormatOf(
+      ActorSystem<?> system, StateMachine<?> machine) {
+    var serialization = SerializationExtension.get(system);
+    return switch (machine) {
+      case DiskStateMachine disk -> Optional.of((DiskFormat<?>) disk.snapshotFormat(serialization));
+      case OnDiskStateMachine wrapper -> wrapper.diskFormat(serialization);
+      default -> Optional.empty();
+    };
   }
 
   private static <S> SnapshotFormat<S> formatOf(

@@ -9,7 +9,9 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
+import io.pekkoraft.internal.core.raft.snapshotfile.StateStorage;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -38,6 +41,9 @@ public final class SnapshotDirectories implements Extension {
   private final ActorSystem<?> system;
   private final Map<PeerKey, Path> directories = new ConcurrentHashMap<>();
 
+  /** The peers of a {@code DiskStateMachine}, whose snapshots in effect lack the state. */
+  private final Set<PeerKey> exporting = ConcurrentHashMap.newKeySet();
+
   private SnapshotDirectories(ActorSystem<?> system) {
     this.system = system;
   }
@@ -46,16 +52,27 @@ public final class SnapshotDirectories implements Extension {
     return ID.apply(system);
   }
 
-  void register(String group, PeerId peer, PeerSettings settings) {
+  void register(String group, PeerId peer, PeerSettings settings, boolean exports) {
+    if (exports) {
+      exporting.add(new PeerKey(group, peer));
+    } else {
+      exporting.remove(new PeerKey(group, peer));
+    }
     directories.put(new PeerKey(group, peer), PeerStorage.snapshotDirectory(group, peer, settings));
   }
 
   void unregister(String group, PeerId peer) {
     directories.remove(new PeerKey(group, peer));
+    exporting.remove(new PeerKey(group, peer));
+  }
+
+  /** Returns true if a backup has to ask the peer for an export instead of a snapshot. */
+  boolean exports(String group, PeerId peer) {
+    return exporting.contains(new PeerKey(group, peer));
   }
 
   /**
-   * Returns read access to the committed snapshots of a peer.
+   * Returns read access to the committed snapshots of a peer, or to its {@link #exports}.
    *
    * @throws SnapshotException if the peer is not registered
    */
@@ -64,9 +81,12 @@ public final class SnapshotDirectories implements Extension {
     if (directory == null) {
       throw new SnapshotException("Peer " + peer + " of group " + group + " has left this node.");
     }
+    var exports = exports(group, peer);
     return SimulatedRuntime.of(system)
-        .map(simulated -> (CommittedSnapshots) simulated.snapshotsOf(group, peer).get())
-        .orElseGet(() -> new InDirectory(directory));
+        .map(simulated -> simulated.snapshotsOf(group, peer).get())
+        .map(all -> (CommittedSnapshots) (exports ? ((PeerFiles) all).states().exports() : all))
+        .orElseGet(
+            () -> new InDirectory(exports ? directory.resolve(StateStorage.EXPORTS) : directory));
   }
 
   private record InDirectory(Path directory) implements CommittedSnapshots {

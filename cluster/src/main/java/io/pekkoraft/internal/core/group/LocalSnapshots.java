@@ -6,22 +6,27 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.ExportForBackup;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Obtains an up-to-date snapshot of a group from a peer in this actor system, for use in a backup.
@@ -92,10 +97,22 @@ public final class LocalSnapshots {
                 .findFirst()
                 .orElseThrow(() -> behind(group, barrier)))
         .thenCompose(status ->
-            peers
-                .<LogPosition>ask(status.id(), ClientMessage.TakeSnapshot::new, SNAPSHOT_TIMEOUT)
+            request(peers, group, status.id())
                 .thenApplyAsync(
                     taken -> open(group, status, barrier, local), RaftDispatchers.clients(system)));
+  }
+
+  private CompletionStage<LogPosition> request(GroupPeers peers, String group, PeerId peer) {
+    if (!directories.exports(group, peer)) {
+      return peers.ask(peer, ClientMessage.TakeSnapshot::new, SNAPSHOT_TIMEOUT);
+    }
+    var actor =
+        PeerRegistry.get(system)
+            .find(group, peer)
+            .orElseThrow(() -> new SnapshotException("Peer " + peer + " has stopped."));
+    return LocalAsk.<RaftMessage, StatusReply<LogPosition>>ask(
+            system, actor, ExportForBackup::new, SNAPSHOT_TIMEOUT)
+        .thenApply(StatusReply::getValue);
   }
 
   /**

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * peer receives a new binding. Otherwise the peer could take a snapshot that covers a batch that
  * the database has lost, and the batch would never be replayed from the log.
  */
-final class ReplicaBinding implements DiskState, BatchQueue.Producer {
+final class ReplicaBinding implements DiskState.Copied, BatchQueue.Producer {
   private final Replica replica;
   private final LongSupplier spareBytes;
   private final Supplier<ReplicaCopier> copier;

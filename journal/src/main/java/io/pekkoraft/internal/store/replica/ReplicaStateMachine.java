@@ -57,13 +57,13 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence>
    * Attaches this state machine to a replica in the given store. The store does not have to belong
    * to an actor system.
    */
-  public DiskState attach(NodeStore store, String group, PeerId peer) {
+  public DiskState.Copied attach(NodeStore store, String group, PeerId peer) {
     data = store.replica(group, peer).attach();
     return data;
   }
 
   @Override
-  public Optional<DiskState> diskState() {
+  public Optional<DiskState.Copied> diskState() {
     return Optional.of(data);
   }
 

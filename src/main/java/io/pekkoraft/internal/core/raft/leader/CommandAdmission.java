@@ -292,7 +292,7 @@ public final class CommandAdmission {
     var payload = encoded.bytes();
     var max =
         context.settings().proposals().maxCommandBytes()
-            + (context.diskState().isPresent() ? DiskState.COMMAND_ALLOWANCE : 0);
+            + (context.copiedState().isPresent() ? DiskState.COMMAND_ALLOWANCE : 0);
     if (payload.size() > max) {
       throw new CommandRefused(
           CommandRefused.Reason.TOO_LARGE,
@@ -327,7 +327,7 @@ public final class CommandAdmission {
    * @throws ChangeRefused if the entry must not be skipped
    */
   void requireSkippable(LogIndex index) {
-    if (context.diskState().isPresent()) {
+    if (context.copiedState().isPresent()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.MALFORMED,
           "Entries of "

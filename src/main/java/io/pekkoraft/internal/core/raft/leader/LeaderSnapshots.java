@@ -43,6 +43,9 @@ import org.slf4j.event.Level;
  * starts a transfer, which the follower <em>postpones</em> by replying that it is still copying.
  * The follower needs only the entries after the snapshot that it finally installs, so the leader
  * does not have to retain its log for the whole duration of the copy.
+ *
+ * <p>The snapshot of a {@code DiskStateMachine} lacks the data as well. A transfer then waits until
+ * the peer has exported its state, and sends the export.
  */
 public final class LeaderSnapshots {
   private final PeerContext context;
@@ -74,6 +77,9 @@ public final class LeaderSnapshots {
    */
   private final SortedSet<PeerId> copying = new TreeSet<>();
 
+  /** The followers that wait for an export, and the index that the export must include. */
+  private final SortedMap<PeerId, LogIndex> awaitingExport = new TreeMap<>();
+
   private long lastTransferNumber;
 
   LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
@@ -88,7 +94,20 @@ public final class LeaderSnapshots {
       return;
     }
 
-    snapshots.inEffect().ifPresent(meta -> beginTransfer(follower, meta));
+    if (snapshots.exports().isEmpty()) {
+      snapshots.inEffect().ifPresent(meta -> beginTransfer(follower, meta));
+    } else if (snapshots.inEffect().isPresent()) {
+      // The log continues from the snapshot in effect, and the caller pins it from there.
+      awaitingExport.putIfAbsent(follower, snapshots.inEffect().get().position().index());
+      snapshots
+          .exports()
+          .get()
+          .including(awaitingExport.get(follower))
+          .ifPresent(export -> {
+            awaitingExport.remove(follower);
+            beginTransfer(follower, export);
+          });
+    }
   }
 
   private void beginTransfer(PeerId follower, SnapshotMeta meta) {
@@ -116,12 +135,12 @@ public final class LeaderSnapshots {
    */
   boolean mayTakeLong() {
     var chunkBytes = context.settings().limits().snapshotTransfer().chunkBytes();
-    return hasDataOnDisk()
+    return context.diskState().isPresent()
         || snapshots.inEffect().filter(meta -> meta.length() > chunkBytes).isPresent();
   }
 
   private boolean hasDataOnDisk() {
-    return context.diskState().isPresent();
+    return context.copiedState().isPresent();
   }
 
   /**
@@ -129,11 +148,13 @@ public final class LeaderSnapshots {
    * snapshot is being sent to that follower.
    */
   LogIndex indexSentTo(PeerId follower) {
-    return isSendingTo(follower) ? senders.get(follower).meta().position().index() : LogIndex.ZERO;
+    return senders.containsKey(follower)
+        ? senders.get(follower).meta().position().index()
+        : LogIndex.ZERO;
   }
 
   boolean isSendingTo(PeerId follower) {
-    return senders.containsKey(follower);
+    return senders.containsKey(follower) || awaitingExport.containsKey(follower);
   }
 
   private void sendNextChunks(PeerId follower, SnapshotSender sender) {
@@ -173,7 +194,10 @@ public final class LeaderSnapshots {
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
     end(follower);
     toRestart.add(follower);
-    if (snapshots.takeIfApplied(meta.position().index())) {
+    if (snapshots
+        .exports()
+        .map(exports -> exports.discard(meta))
+        .orElseGet(() -> snapshots.takeIfApplied(meta.position().index()))) {
       context
           .peerEventLog()
           .log(
@@ -230,7 +254,7 @@ public final class LeaderSnapshots {
    * follower's progress.
    */
   double progress(PeerId follower) {
-    return isSendingTo(follower) && !hasDataOnDisk() ? senders.get(follower).progress() : 0;
+    return senders.containsKey(follower) && !hasDataOnDisk() ? senders.get(follower).progress() : 0;
   }
 
   /**
@@ -248,7 +272,7 @@ public final class LeaderSnapshots {
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
     if (sender == null) {
-      return false;
+      return awaitingExport.containsKey(follower) && snapshots.exports().get().isExporting();
     }
     var resendAfter = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
     var hasProblem = hasDataOnDisk() && sender.ticksWithoutReply() > 2 * resendAfter;
@@ -277,6 +301,8 @@ public final class LeaderSnapshots {
     var followers = List.copyOf(toRestart);
     toRestart.clear();
     followers.forEach(this::begin);
+    List.copyOf(awaitingExport.keySet()).forEach(this::begin);
+    snapshots.exports().ifPresent(exports -> beingSent().forEach(exports::keepForTransfer));
     copying.forEach(this::offerNewest);
     senders.forEach((follower, sender) -> {
       // Resend nothing while chunks of this transfer are still being read from disk, because a
@@ -305,6 +331,7 @@ public final class LeaderSnapshots {
 
   void end(PeerId follower) {
     toRestart.remove(follower);
+    awaitingExport.remove(follower);
     copying.remove(follower);
     var sender = senders.remove(follower);
     if (sender != null) {

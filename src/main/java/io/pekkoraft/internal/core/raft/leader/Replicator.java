@@ -87,7 +87,7 @@ public final class Replicator {
     this.catchUp = new FollowerCatchUp(state.log(), followers, pages, snapshots, retention);
     this.quorumFirst =
         new QuorumFirst(
-            context.settings().limits().quorumFirst().orElse(context.diskState().isPresent()),
+            context.settings().limits().quorumFirst().orElse(context.copiedState().isPresent()),
             context.settings().limits().replication().maxBatchBytes() / 2);
     this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();

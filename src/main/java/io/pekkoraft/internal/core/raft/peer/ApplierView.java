@@ -59,9 +59,7 @@ public final class ApplierView {
     this.handlers = handlers;
     this.format = (SnapshotFormat<Object>) setup.format();
     this.monitor = new HandlerMonitor(setup, handlers);
-    this.applier =
-        new Applier<>(
-            setup.machine(), setup.codec(), it -> Applier.isChangedInPlace(format, it), monitor);
+    this.applier = new Applier<>(setup.machine(), setup.codec(), setup::isChangedInPlace, monitor);
     this.decoded = handlers.isInPlace() ? applier.decoded() : new DecodedCommands();
     this.machineState = applier.machineState();
     // This first use of the format also fails the start if the format is faulty.

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -69,7 +69,7 @@ public final class Peer {
       SnapshotWorkers workers,
       ApplierView applier,
       Recovered recovered,
-      Optional<State> restored) {
+      Optional<Loaded> restored) {
     var peerEventLog = new RaftEventLog(actor, setup, this::term);
     this.context = new PeerContext(actor, timers, setup, memory, peerEventLog);
     this.network = setup.environment().network();
@@ -121,11 +121,7 @@ public final class Peer {
 
     this.stateFault = new StateFault(snapshots);
     this.applyLoop = new ApplyLoop(context, state, applier, applyRetry, snapshots, trust);
-    restored.ifPresent(loaded -> {
-      var snapshot = recovered.snapshot().orElseThrow();
-      applier.restore(loaded.at(snapshot.position()));
-      snapshots.publishInstalled(snapshot);
-    });
+    restored.ifPresent(snapshots::restore);
     state.continueClock(applier.runtime().stamp());
     context
         .diskState()

@@ -8,11 +8,11 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.core.raft.persistence.StoredState;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
-import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
@@ -93,6 +93,16 @@ public final class PeerContext {
     return setup.diskState();
   }
 
+  /** Returns the {@link #diskState} of a replica of the event store. */
+  public Optional<DiskState.Copied> copiedState() {
+    return setup.copiedState();
+  }
+
+  /** Returns the {@link #diskState} of a {@code DiskStateMachine}. */
+  Optional<StoredState> storedState() {
+    return setup.stored();
+  }
+
   /**
    * Returns whether so many changes are waiting to be written to the state machine's {@link
    * #diskState} that the peer must not apply more entries for now.
@@ -104,10 +114,10 @@ public final class PeerContext {
   /**
    * Returns whether the state machine keeps its data on a disk that counts as nearly full, because
    * its free space has fallen below the amount that the node keeps in reserve; see {@link
-   * DiskState#spareBytes}.
+   * DiskState.Copied#spareBytes}.
    */
   public boolean isDiskFull() {
-    return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
+    return copiedState().filter(disk -> disk.spareBytes() < 0).isPresent();
   }
 
   /**
@@ -135,7 +145,7 @@ public final class PeerContext {
   }
 
   boolean isChangedInPlace(Object machineState) {
-    return Applier.isChangedInPlace(format(), machineState);
+    return setup.isChangedInPlace(machineState);
   }
 
   /**

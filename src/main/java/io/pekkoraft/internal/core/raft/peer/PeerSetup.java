@@ -12,9 +12,11 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.persistence.StoredState;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.NonBlockingStateMachine;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
@@ -37,6 +39,7 @@ import java.util.random.RandomGenerator;
  *     snapshots)
  * @param codec serializes and deserializes the state machine's commands
  * @param format how the state machine's state is written to snapshots
+ * @param stored present for a {@code DiskStateMachine}
  * @param persistence starts the child actor that stores the persistent state
  */
 public record PeerSetup(
@@ -47,6 +50,7 @@ public record PeerSetup(
     StateMachine<?> machine,
     CommandCodec codec,
     SnapshotFormat<?> format,
+    Optional<StoredState> stored,
     PeerPersistence.Factory persistence,
     PeerEnvironment environment) {
   public PeerSetup {
@@ -61,6 +65,17 @@ public record PeerSetup(
    * memory.
    */
   public Optional<DiskState> diskState() {
+    return stored.<DiskState>map(it -> it).or(this::copiedState);
+  }
+
+  /** See {@link Applier#isChangedInPlace}. A {@code DiskMap} is immutable, but has to be frozen. */
+  @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
+  public boolean isChangedInPlace(Object machineState) {
+    return stored.isEmpty()
+        && Applier.isChangedInPlace((SnapshotFormat<Object>) format, machineState);
+  }
+
+  Optional<DiskState.Copied> copiedState() {
     return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
   }
 

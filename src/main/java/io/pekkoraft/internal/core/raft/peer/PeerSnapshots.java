@@ -11,6 +11,8 @@ import io.pekkoraft.internal.core.common.settings.SnapshotPolicy.AppliedEntries;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.core.raft.persistence.StoredState;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.TakeResult;
@@ -59,6 +61,7 @@ public final class PeerSnapshots {
   private final ApplyRetry applyRetry;
   private final StateTrust trust;
   private final SnapshotWorkers workers;
+  private final Optional<SnapshotExports> exports;
   private Optional<SnapshotMeta> inEffect;
 
   /**
@@ -132,6 +135,8 @@ public final class PeerSnapshots {
     this.applyRetry = applyRetry;
     this.trust = trust;
     this.workers = workers;
+    this.exports =
+        workers.exporter().map(it -> new SnapshotExports(context, state, applier, trust, it));
     this.inEffect = recovered;
   }
 
@@ -148,6 +153,11 @@ public final class PeerSnapshots {
     return workers;
   }
 
+  /** Returns the exports of a {@code DiskStateMachine}, or empty for any other state machine. */
+  public Optional<SnapshotExports> exports() {
+    return exports;
+  }
+
   public Optional<Problem> failure() {
     return notInstalled
         .filter(last -> last.position().index().isAfter(applier.lastApplied()))
@@ -159,7 +169,8 @@ public final class PeerSnapshots {
             whyNotTaken.map(reason ->
                 Problem.of(
                     Problem.Kind.SNAPSHOT_FAILED,
-                    "could not take a snapshot, so its log grows: " + reason)));
+                    "could not take a snapshot, so its log grows: " + reason)))
+        .or(() -> exports.flatMap(SnapshotExports::problem));
   }
 
   private LogIndex lastIncludedIndex() {
@@ -195,6 +206,28 @@ public final class PeerSnapshots {
         && policy.isDue(sinceSnapshot, sizes(), this::intervalFactor, mustFreeMemory)) {
       take();
     }
+    pauseIfFlushIsSlow();
+  }
+
+  private boolean needsFlush(StoredState stored) {
+    return stored.needsStore(applier.machineState())
+        || stored.unflushedBytes(applier.machineState()) >= flushBytes();
+  }
+
+  /**
+   * Returns the size of the changes in memory at which a {@code DiskStateMachine} is flushed:
+   * normally 8 MiB, but more if each snapshot has to write many sessions, timers or notifications.
+   */
+  private long flushBytes() {
+    return Math.max(1, Math.min(maxLogBytes() / 16, context.memory().available() / 6));
+  }
+
+  /** Bounds the changes in memory while the store is slower than the commands. */
+  private void pauseIfFlushIsSlow() {
+    context
+        .storedState()
+        .ifPresent(it ->
+            it.setLagging(taking && it.unflushedBytes(applier.machineState()) / 3 > flushBytes()));
   }
 
   /** Makes the peer take a snapshot that includes the applied entry at {@code index}. */
@@ -203,7 +236,9 @@ public final class PeerSnapshots {
   }
 
   private boolean isUrgent() {
-    return needsFormerRules() || wantedThrough.isAfter(lastIncludedIndex());
+    return needsFormerRules()
+        || wantedThrough.isAfter(lastIncludedIndex())
+        || context.storedState().filter(this::needsFlush).isPresent();
   }
 
   private SnapshotPolicy.Sizes sizes() {
@@ -240,7 +275,7 @@ public final class PeerSnapshots {
    * meantime, the snapshot might not include all of them.
    */
   void unloadApplied() {
-    if (!taking && context.diskState().isPresent()) {
+    if (!taking && context.copiedState().isPresent()) {
       state
           .log()
           .unloadOlderHalf(
@@ -393,6 +428,7 @@ public final class PeerSnapshots {
     }
     requester = Optional.empty();
     context.memory().finishedFreeing();
+    pauseIfFlushIsSlow();
     if (outcome instanceof Taken && isUrgent()) {
       takeIfDue(); // The version or rules changed while the snapshot was being written.
     }
@@ -543,6 +579,7 @@ public final class PeerSnapshots {
     }
     trust.endReplay();
     installedCount++;
+    exports.ifPresent(SnapshotExports::onStateReplaced);
     applier.restore(loaded.at(meta.position()));
     state.install(meta);
     state.continueClock(loaded.runtime().stamp());
@@ -552,7 +589,33 @@ public final class PeerSnapshots {
     publishInstalled(meta);
   }
 
-  void publishInstalled(SnapshotMeta meta) {
+  /**
+   * Restores the state of a starting peer. The store of a {@code DiskStateMachine} may hold a later
+   * snapshot than the journal names. That snapshot includes only committed entries, so it is
+   * installed like a leader's.
+   */
+  void restore(Loaded loaded) {
+    var meta = loaded.meta();
+    var position = meta.position();
+    if (meta.id().equals(inEffect.orElseThrow().id())) {
+      applier.restore(loaded.state().at(position));
+      publishInstalled(inEffect.get());
+    } else if (state.log().isWithinSkip(position.index())) {
+      state.loseSnapshot("its state on disk includes a command that is being skipped");
+    } else {
+      if (position.term().isNewerThan(state.term())) {
+        state.startTerm(position.term());
+      }
+      // A recovery may have moved the peer to a new group since the store was written.
+      var members =
+          state.log().contains(position)
+              ? ConfigurationFormat.encode(state.groupId(), state.membership().at(position.index()))
+              : meta.configuration();
+      install(new SnapshotMeta(position, members, meta.length(), meta.checksum()), loaded.state());
+    }
+  }
+
+  private void publishInstalled(SnapshotMeta meta) {
     context.publish(
         new RaftEvent.SnapshotInstalled(state.group(), state.id(), meta.position(), meta.length()));
   }

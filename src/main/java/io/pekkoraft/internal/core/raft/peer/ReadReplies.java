@@ -158,7 +158,7 @@ public final class ReadReplies {
       return;
     }
     isBatchPending = true;
-    if (applier.isStateImmutable()) {
+    if (applier.isStateImmutable() || context.storedState().isPresent()) {
       startBatch(applier.handlers().queries());
     } else {
       applier.whenIdle(() -> startBatch(applier.handlers().commands()));
@@ -170,11 +170,16 @@ public final class ReadReplies {
     var batch = new QueryBatch(waiting, waitingSinceNanos);
     waiting = new ArrayList<>();
     running = Optional.of(batch);
-    var from = applier.machineState();
+    // Freezing a DiskMap does not block, and keeps it readable while later changes are flushed.
+    var isFrozen = context.storedState().isPresent();
+    var from = isFrozen ? context.format().freeze(applier.machineState()) : applier.machineState();
     var index = applier.lastApplied();
     actor.run(
         () -> replyToAll(batch, from, index),
         answered -> {
+          if (isFrozen) {
+            context.format().release(from);
+          }
           answered.forEach(context.metrics()::read);
           running = Optional.empty();
           isBatchPending = false;
@@ -224,7 +229,8 @@ public final class ReadReplies {
       return true;
     } catch (RaftException failure) {
       // A peer that stops interrupts the handler, and another peer can answer the read.
-      refuse(read, applier.handlers().isCancelled() ? stopping() : failure);
+      var isClosed = context.storedState().filter(it -> it.isClosed(from)).isPresent();
+      refuse(read, applier.handlers().isCancelled() || isClosed ? stopping() : failure);
       return false;
     }
   }

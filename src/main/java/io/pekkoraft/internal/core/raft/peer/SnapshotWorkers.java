@@ -3,10 +3,15 @@ package io.pekkoraft.internal.core.raft.peer;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.persistence.CancellationFlag;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotExporter;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
@@ -14,11 +19,13 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * The child actors of a peer (one member of a Raft group) that read and write snapshots. These
  * actors perform blocking I/O, so they run on a separate dispatcher.
  *
+ * @param exporter present for a {@code DiskStateMachine}, whose {@code reader} reads the exports
  * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
  */
 public record SnapshotWorkers(
     ActorRef<SnapshotWriter.Command> writer,
     ActorRef<SnapshotReader.Command> reader,
+    Optional<ActorRef<SnapshotExporter.Command>> exporter,
     CancellationFlag cancellationFlag) {
   public static SnapshotWorkers spawn(ActorContext<RaftMessage> context, PeerSetup setup) {
     var cancellationFlag = new CancellationFlag();
@@ -41,10 +48,18 @@ public record SnapshotWorkers(
                 self.narrow()),
             "snapshot-writer",
             dispatcher);
+    Supplier<SnapshotStorage> sent =
+        setup.stored().isEmpty() ? storage : () -> ((PeerFiles) storage.get()).states().exports();
     var reader =
-        context.spawn(SnapshotReader.create(storage, self.narrow()), "snapshot-reader", dispatcher);
+        context.spawn(SnapshotReader.create(sent, self.narrow()), "snapshot-reader", dispatcher);
+    var exporter =
+        setup
+            .stored()
+            .map(_ -> SnapshotExporter.create(sent, format, cancellationFlag, self.narrow()))
+            .map(behavior -> context.spawn(behavior, "snapshot-exporter", dispatcher));
+    exporter.ifPresent(context::watch);
     context.watch(writer);
     context.watch(reader);
-    return new SnapshotWorkers(writer, reader, cancellationFlag);
+    return new SnapshotWorkers(writer, reader, exporter, cancellationFlag);
   }
 }

@@ -22,6 +22,9 @@ import java.util.Set;
  * <p>The data on disk is always allowed to be more recent than the state object, because the data
  * results from committed entries only. In that case the state machine ignores the changes that are
  * already on disk.
+ *
+ * <p>The previous two paragraphs describe {@link Copied}. An application's {@code DiskStateMachine}
+ * has a {@link StoredState} instead, which travels in a snapshot that the leader exports on demand.
  */
 public interface DiskState {
   /**
@@ -55,6 +58,10 @@ public interface DiskState {
    * request a copy of the data from another node.
    */
   class Unavailable extends RuntimeException {
+    Unavailable(String message) {
+      super(message);
+    }
+
     protected Unavailable(String message, Throwable cause) {
       super(message, cause);
     }
@@ -98,42 +105,45 @@ public interface DiskState {
    */
   boolean isLagging();
 
-  /**
-   * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
-   * negative if the disk is nearly full, and {@code Long.MAX_VALUE} if the free space is not
-   * measured.
-   */
-  long spareBytes();
+  /** Data that the state machine writes itself, and that is copied between nodes outside Raft. */
+  interface Copied extends DiskState {
+    /**
+     * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
+     * negative if the disk is nearly full, and {@code Long.MAX_VALUE} if the free space is not
+     * measured.
+     */
+    long spareBytes();
 
-  /**
-   * Called on a leader to start or stop rejecting the application's writes that add data. Such
-   * writes are rejected while a voter's disk is nearly full and the available voters with free
-   * space do not form a quorum. Other writes, such as deletions, are still accepted.
-   *
-   * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
-   *     again
-   */
-  void refuseWrites(Set<PeerId> fullVoters);
+    /**
+     * Called on a leader to start or stop rejecting the application's writes that add data. Such
+     * writes are rejected while a voter's disk is nearly full and the available voters with free
+     * space do not form a quorum. Other writes, such as deletions, are still accepted.
+     *
+     * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
+     *     again
+     */
+    void refuseWrites(Set<PeerId> fullVoters);
 
-  /**
-   * Requests that the data be copied from another node until it is at least as recent as the last
-   * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot that
-   * the follower cannot install until it has the data. A copy that is already in progress
-   * continues.
-   *
-   * @param leader the source for a new copy. A copy that is in progress switches to {@code leader}
-   *     only after giving up on its current source
-   */
-  void requestCopy(PeerId leader);
+    /**
+     * Requests that the data be copied from another node until it is at least as recent as the last
+     * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot
+     * that the follower cannot install until it has the data. A copy that is already in progress
+     * continues.
+     *
+     * @param leader the source for a new copy. A copy that is in progress switches to {@code
+     *     leader} only after giving up on its current source
+     */
+    void requestCopy(PeerId leader);
 
-  /**
-   * Returns the progress of the current copy, or empty if no copy is in progress or the copy has
-   * caught up with its source.
-   */
-  Optional<CopyProgress> copyProgress();
+    /**
+     * Returns the progress of the current copy, or empty if no copy is in progress or the copy has
+     * caught up with its source.
+     */
+    Optional<CopyProgress> copyProgress();
 
-  // Methods that block.
+    // Methods that block.
 
-  /** Makes the changes of all entries that have been applied or copied durable. */
-  void flush();
+    /** Makes the changes of all entries that have been applied or copied durable. */
+    void flush();
+  }
 }

@@ -1,8 +1,10 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.disk.DiskFormat;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.Serialization;
 
 /**
  * A state machine that may keep data on disk, outside its in-memory state object (thesis §5.2), as
@@ -21,5 +23,10 @@ public interface OnDiskStateMachine {
    * Returns the interface to the peer's data on disk, or empty if the whole state is in the state
    * object.
    */
-  Optional<DiskState> diskState();
+  Optional<DiskState.Copied> diskState();
+
+  /** Returns the format of the {@code DiskStateMachine} that this machine wraps, if any. */
+  default Optional<DiskFormat<?>> diskFormat(Serialization serialization) {
+    return Optional.empty();
+  }
 }

@@ -31,6 +31,7 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
@@ -63,7 +64,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final Supplier<SnapshotStorage> storageSupplier;
   private final SnapshotFormat<Object> format;
   private final int supportedVersion;
-  private final Optional<DiskState> diskState;
+  private final Optional<DiskState.Copied> diskState;
+  private final Optional<StoredSnapshots> stored;
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
   private Optional<SnapshotStorage> openedStorage = Optional.empty();
@@ -149,15 +151,31 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       int supportedVersion,
       Optional<DiskState> diskState,
       CancellationFlag cancellationFlag,
-      ActorRef<SelfMessage> peer) {
+      ActorRef<SelfMessage> peer)
+      throws IOException {
     super(context);
     this.peerName = peerName;
     this.storageSupplier = storageSupplier;
     this.format = format;
     this.supportedVersion = supportedVersion;
-    this.diskState = diskState;
+    this.diskState =
+        diskState.filter(DiskState.Copied.class::isInstance).map(DiskState.Copied.class::cast);
     this.cancellationFlag = cancellationFlag;
     this.peer = peer;
+    this.stored =
+        diskState.orElse(null) instanceof StoredState state
+            ? Optional.of(openStored(state))
+            : Optional.empty();
+  }
+
+  private StoredSnapshots openStored(StoredState state) throws IOException {
+    try {
+      return new StoredSnapshots(state, (PeerFiles) storage(), supportedVersion, cancellationFlag);
+    } catch (IOException | RuntimeException e) {
+      // An actor that fails to start receives no PostStop.
+      openedStorage.ifPresent(SnapshotStorage::close);
+      throw e;
+    }
   }
 
   /**
@@ -219,9 +237,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     // peer could not receive a replacement snapshot in such a directory either.
     storage();
     var id = load.meta().id();
-    State state;
+    Loaded loaded;
     try {
-      state = read(id);
+      loaded = load(load.meta());
     } catch (IOException | RuntimeException e) {
       var reason = "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e);
       if (ExceptionCauses.of(e).stream().anyMatch(DiskState.Unavailable.class::isInstance)) {
@@ -231,11 +249,18 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       return this;
     }
     retained = List.of(id);
+    if (!loaded.meta().equals(load.meta())) {
+      recordAsNew(loaded.meta());
+    }
     if (load.deletesOthers()) {
       deleteUnneeded();
     }
-    peer.tell(new Loaded(load.meta(), state));
+    peer.tell(loaded);
     return this;
+  }
+
+  private Loaded load(SnapshotMeta meta) throws IOException {
+    return stored.isPresent() ? stored.get().load(meta) : new Loaded(meta, read(meta.id()));
   }
 
   private State read(SnapshotId id) throws IOException {
@@ -247,11 +272,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   private Behavior<Command> onTake(Take take) {
     var position = take.state().position();
-    try (var writing = storage().write(position, take.configuration())) {
-      write(take.state(), writing);
-      diskState.ifPresent(DiskState::flush);
-      var meta = writing.commit();
-      verify(meta.id(), take.state().machineState());
+    try {
+      var meta =
+          stored.isPresent() ? stored.get().take(take.state(), take.configuration()) : take(take);
       peer.tell(new Taken(recordAsNew(meta)));
     } catch (IOException | RuntimeException e) {
       peer.tell(new NotTaken(position, SnapshotException.reason(e)));
@@ -259,6 +282,16 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       release(take.state().machineState());
     }
     return this;
+  }
+
+  private SnapshotMeta take(Take take) throws IOException {
+    try (var writing = storage().write(take.state().position(), take.configuration())) {
+      write(take.state(), writing);
+      diskState.ifPresent(DiskState.Copied::flush);
+      var meta = writing.commit();
+      verify(meta.id(), take.state().machineState());
+      return meta;
+    }
   }
 
   private void write(CapturedState state, SnapshotStorage.NewSnapshot file) throws IOException {
@@ -394,6 +427,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private Behavior<Command> onKeepAside(KeepAside keep) {
     // Let the next Retain delete the original, although its replacement may have the same index.
     newSnapshots.remove(keep.id());
+    stored.ifPresent(it -> it.keepAside(keep.id()));
     try {
       storage().keepAside(keep.id());
     } catch (SnapshotException e) {
@@ -440,7 +474,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       var meta = receiving.get().commit();
       closeReceiving();
       // Read the snapshot before reporting it, so that the peer never uses an unreadable snapshot.
-      var state = read(meta.id());
+      var loaded = load(meta);
       if (diskState.isPresent()) {
         // A snapshot does not contain the state machine's on-disk data, which is copied from
         // another node separately if necessary. The read above has thrown DiskState.Behind unless
@@ -448,7 +482,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
         // peer installs the snapshot, because a restart from the snapshot relies on it.
         diskState.get().flush();
       }
-      peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));
+      peer.tell(new Received(finish.attempt(), recordAsNew(loaded.meta()), loaded.state()));
     } catch (DiskState.Behind e) {
       peer.tell(new DataBehind(finish.attempt()));
     } catch (IOException | RuntimeException e) {
@@ -481,7 +515,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     neededIds.addAll(newSnapshots);
     try {
       storage().retain(neededIds);
-    } catch (RuntimeException e) {
+      if (stored.isPresent()) {
+        stored.get().retain(neededIds);
+      }
+    } catch (IOException | RuntimeException e) {
       getContext()
           .getLog()
           .warn(
@@ -502,6 +539,13 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private Behavior<Command> onStop() {
+    try {
+      if (stored.isPresent()) {
+        stored.get().close();
+      }
+    } catch (IOException e) {
+      getContext().getLog().warn("{} could not close its state: {}", peerName, e.getMessage());
+    }
     closeReceiving();
     openedStorage.ifPresent(SnapshotStorage::close);
     return this;

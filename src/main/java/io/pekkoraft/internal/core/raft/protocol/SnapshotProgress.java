@@ -10,6 +10,8 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotSender.ChunkRange;
 import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
 
 /**
  * The result of an operation on the peer's state or its snapshots (§7). The peer's child actors
@@ -29,7 +31,10 @@ public sealed interface SnapshotProgress extends SelfMessage {
     }
   }
 
-  /** During recovery, the snapshot that the journal refers to has been loaded. */
+  /**
+   * During recovery, the snapshot that the journal refers to has been loaded. For a {@code
+   * DiskStateMachine}, {@code meta} may be another snapshot, which has to replace it.
+   */
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
 
   /** During recovery, the snapshot that the journal refers to was missing or could not be read. */
@@ -43,6 +48,19 @@ public sealed interface SnapshotProgress extends SelfMessage {
 
   /** The snapshot at {@code position} could not be taken, or turned out to be unusable. */
   record NotTaken(LogPosition position, String reason) implements TakeResult {}
+
+  /** A message about the exports of a {@code DiskStateMachine}; see {@code SnapshotExports}. */
+  sealed interface ExportMessage extends SnapshotProgress {}
+
+  /** Asks for an export of all entries that the peer has applied. The reply is its position. */
+  record ExportForBackup(ActorRef<StatusReply<LogPosition>> replyTo) implements ExportMessage {}
+
+  record Exported(SnapshotMeta meta) implements ExportMessage {}
+
+  record NotExported(LogPosition position, String reason) implements ExportMessage {}
+
+  /** A timer's message, at which the peer deletes the exports that are no longer used. */
+  record DeleteExports() implements ExportMessage {}
 
   /** The result of a step in receiving a leader's snapshot. */
   sealed interface ReceiveResult extends SnapshotProgress {

@@ -76,6 +76,9 @@ final class OtherHandlers {
         // Snapshots.
         .onMessage(TakeSnapshot.class, role.stay(snapshots::request))
         .onMessage(SnapshotProgress.TakeResult.class, role.stay(snapshots::onTakeResult))
+        .onMessage(
+            SnapshotProgress.ExportMessage.class,
+            role.stay(message -> snapshots.exports().ifPresent(it -> it.handle(message))))
         .onMessage(SelfMessage.RenewSnapshot.class, role.stay(renew -> renewSnapshot(role)))
         .onMessage(SelfMessage.DiscardLog.class, role.stay(this::onDiscardLog))
         // Status requests.

@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.handler.HandlerActors;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
@@ -23,10 +24,10 @@ import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.ExportForBackup;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
-import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerDiagnosis;
@@ -133,7 +134,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
             SelfMessage.PersistenceFailed.class,
             failure -> onFailed("persistence", failure.cause()))
         .onMessage(SelfMessage.RetryDiscovery.class, this::onRetryDiscovery)
-        .onMessage(ClientMessage.TakeSnapshot.class, this::onTakeSnapshot)
+        .onMessage(ClientMessage.TakeSnapshot.class, request -> refuseSnapshot(request.replyTo()))
+        .onMessage(ExportForBackup.class, request -> refuseSnapshot(request.replyTo()))
         .onMessage(ClientMessage.Request.class, this::onRequest)
         .onMessage(ReadBatch.class, this::onReadBatch)
         .onMessage(ClientMessage.GetStatus.class, this::onGetStatus)
@@ -182,10 +184,10 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   private Behavior<RaftMessage> onLoaded(Loaded loaded) {
-    return startWith(Optional.of(loaded.state()));
+    return startWith(Optional.of(loaded));
   }
 
-  private Behavior<RaftMessage> startWith(Optional<State> state) {
+  private Behavior<RaftMessage> startWith(Optional<Loaded> state) {
     var journal = recovered.orElseThrow();
     if (journal.newStart().isEmpty()) {
       return becomeFollower(journal, state);
@@ -262,7 +264,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return startWith(Optional.empty());
   }
 
-  private Behavior<RaftMessage> becomeFollower(Recovered journal, Optional<State> state) {
+  private Behavior<RaftMessage> becomeFollower(Recovered journal, Optional<Loaded> state) {
     var self = getContext().getSelf();
     var memory = setup.environment().memory().open(() -> self.tell(new SelfMessage.Flush()));
     try {
@@ -299,16 +301,14 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     }
   }
 
-  private Behavior<RaftMessage> onTakeSnapshot(ClientMessage.TakeSnapshot request) {
-    request
-        .replyTo()
-        .tell(
-            StatusReply.error(
-                new ChangeRefused(
-                    ChangeRefused.Reason.NOT_READY,
-                    setup.id()
-                        + " can't take a snapshot before it has read its journal and belongs to a"
-                        + " group. Try again later.")));
+  private Behavior<RaftMessage> refuseSnapshot(ActorRef<StatusReply<LogPosition>> replyTo) {
+    replyTo.tell(
+        StatusReply.error(
+            new ChangeRefused(
+                ChangeRefused.Reason.NOT_READY,
+                setup.id()
+                    + " can't take a snapshot before it has read its journal and belongs to a"
+                    + " group. Try again later.")));
     return this;
   }
 

@@ -35,7 +35,7 @@ import java.util.function.Predicate;
  * <p>{@link SnapshotFileNames} defines the names of the files, and {@link SnapshotFileFormat}
  * defines their content.
  */
-public final class FileSnapshotStorage implements SnapshotStorage {
+public final class FileSnapshotStorage implements PeerFiles {
   private final FileAccess files;
   private final Path directory;
   private final long syncBytes;
@@ -191,6 +191,12 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
   private ChecksummedFile fingerprintFile() {
     return new ChecksummedFile(directory.resolve(SnapshotFileNames.FINGERPRINT));
+  }
+
+  @Override
+  public StateStorage states() {
+    return new FileStateStorage(
+        directory, exports -> new FileSnapshotStorage(files, exports, syncBytes, pause, lock));
   }
 
   private static SnapshotId id(Path file) {

@@ -270,6 +270,7 @@ public final class GivenPeer {
         new Concatenation(),
         new TextCodec(),
         new Concatenation.Format(),
+        Optional.empty(),
         (context, peer, dispatcher) -> context.spawn(Behaviors.ignore(), "persistence"),
         new PeerEnvironment(
             network,

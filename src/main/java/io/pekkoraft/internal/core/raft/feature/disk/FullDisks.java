@@ -130,7 +130,7 @@ public final class FullDisks implements PeerFeature {
 
   private void update() {
     context
-        .diskState()
+        .copiedState()
         .ifPresent(disk -> {
           var blocking = blockingWrites();
           disk.refuseWrites(blocking);
@@ -142,6 +142,6 @@ public final class FullDisks implements PeerFeature {
 
   @Override
   public void onRoleEnd() {
-    context.diskState().ifPresent(disk -> disk.refuseWrites(Set.of()));
+    context.copiedState().ifPresent(disk -> disk.refuseWrites(Set.of()));
   }
 }

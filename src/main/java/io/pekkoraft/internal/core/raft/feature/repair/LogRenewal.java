@@ -7,7 +7,7 @@ import io.pekkoraft.internal.core.raft.peer.PeerSetup;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
@@ -67,19 +67,19 @@ public final class LogRenewal {
    *     no snapshot
    */
   @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
-  public LogRenewal(PeerSetup setup, Recovered journal, Optional<State> loaded) {
+  public LogRenewal(PeerSetup setup, Recovered journal, Optional<Loaded> loaded) {
     this.setup = setup;
     this.journal = journal;
     this.identity = journal.identity().orElseThrow();
     this.start = NewStart.positionAt(journal.newStart().orElseThrow());
     this.format = (SnapshotFormat<Object>) setup.format();
-    this.applier =
-        new Applier<>(
-            setup.machine(), setup.codec(), state -> Applier.isChangedInPlace(format, state));
+    this.applier = new Applier<>(setup.machine(), setup.codec(), setup::isChangedInPlace);
     this.log = new RaftLog(journal.base(), journal.entries());
-    loaded.ifPresent(
-        state -> applier.restore(state.at(journal.snapshot().orElseThrow().position())));
-    log.commitThrough(log.lastIndex());
+    loaded.ifPresent(it -> applier.restore(it.state().at(it.meta().position())));
+    // The store of a DiskStateMachine may be ahead of the log, whose entries are then outdated.
+    if (loaded.isEmpty() || log.contains(loaded.get().meta().position())) {
+      log.commitThrough(log.lastIndex());
+    }
   }
 
   /**

@@ -1,0 +1,287 @@
+package io.pekkoraft.internal.core.raft.persistence;
+
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.disk.DiskFormat;
+import io.pekkoraft.internal.core.common.disk.LayeredMap;
+import io.pekkoraft.internal.core.common.disk.MapStream;
+import io.pekkoraft.internal.core.common.disk.StoreLayout;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.persistence.StoreDirectories.Store;
+import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Metadata;
+import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Reference;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Takes and loads the snapshots of a {@link StoredState}, for the {@link SnapshotWriter}.
+ *
+ * <p>A snapshot holds the sessions and timers as usual, but only a {@link Reference} to the state.
+ * It takes effect in three steps: the store gets the changes and a copy of the snapshot in one
+ * batch, the file is written, and the journal names the file. After a crash between these steps,
+ * the store is ahead of the journal. The peer then continues from the copy in the store, so no
+ * command is applied twice, and the sessions and timers match the state.
+ *
+ * <p>A snapshot from a leader or a backup contains the whole state. It is imported into a new
+ * store, and replaced with a snapshot that refers to that store.
+ */
+@NullMarked
+final class StoredSnapshots {
+  private final StoredState stored;
+  private final DiskFormat<Object> format;
+  private final PeerFiles files;
+  private final StoreDirectories stores;
+  private final int supportedVersion;
+  private final CancellationFlag cancellationFlag;
+
+  /** The number of the store that each known snapshot needs. */
+  private final SortedMap<SnapshotId, Long> storeNumbers = new TreeMap<>();
+
+  /** The store of the peer's state while its last snapshot has failed, so that none may name it. */
+  private Optional<Long> unnamed = Optional.empty();
+
+  /** After a failed flush, a later sync could succeed although the store has lost data. */
+  private boolean hasFailed;
+
+  /** Ends the reading of a snapshot whose store holds a later one. */
+  private static final class Superseded extends IOException {
+    final transient Store store;
+    final transient StoreLayout.Flushed flushed;
+
+    Superseded(Store store, StoreLayout.Flushed flushed) {
+      this.store = store;
+      this.flushed = flushed;
+    }
+  }
+
+  StoredSnapshots(
+      StoredState stored, PeerFiles files, int supportedVersion, CancellationFlag cancellationFlag)
+      throws IOException {
+    this.stored = stored;
+    this.format = stored.format();
+    this.files = files;
+    this.stores = new StoreDirectories(files.states(), format);
+    this.supportedVersion = supportedVersion;
+    this.cancellationFlag = cancellationFlag;
+  }
+
+  // Taking a snapshot.
+
+  SnapshotMeta take(CapturedState state, Bytes configuration) throws IOException {
+    LayeredMap map = format.mapOf(state.machineState());
+    if (hasFailed || (map.store().isAttached() && stores.find(map).isEmpty())) {
+      throw new IOException("The store of the state has failed or has been replaced.");
+    }
+    Store store;
+    Metadata metadata;
+    try {
+      store = stores.storeOf(map, ConfigurationFormat.groupOf(configuration));
+      unnamed = Optional.of(store.number());
+      metadata = flush(store, state, configuration);
+    } catch (IOException e) {
+      hasFailed = true;
+      stored.fail(e);
+      throw e;
+    }
+    SnapshotMeta meta = writeFile(store, metadata);
+    unnamed = Optional.empty();
+    return meta;
+  }
+
+  private Metadata flush(Store store, CapturedState state, Bytes configuration) throws IOException {
+    LayeredMap map = format.mapOf(state.machineState());
+    var content = new ByteArrayOutputStream();
+    var reference = new Reference(store.number(), store.creator(), map.sum());
+    SnapshotContent.write(state, new Local((_, out) -> reference.writeTo(out), _ -> map), content);
+    var metadata =
+        new Metadata(
+            store.creator(), state.position(), configuration, Bytes.wrap(content.toByteArray()));
+    map.flush(metadata.encode());
+    return metadata;
+  }
+
+  private SnapshotMeta writeFile(Store store, Metadata metadata) throws IOException {
+    Bytes content = metadata.snapshot();
+    // The peer discards its log for this snapshot, so the snapshot must be readable.
+    SnapshotContent.skipHeader(streamOf(content));
+    try (var file = files.write(metadata.position(), metadata.configuration())) {
+      file.write(content.array(), content.offset(), content.size());
+      SnapshotMeta meta = file.commit();
+      storeNumbers.put(meta.id(), store.number());
+      return meta;
+    }
+  }
+
+  private static InputStream streamOf(Bytes content) {
+    return new ByteArrayInputStream(content.array(), content.offset(), content.size());
+  }
+
+  // Loading a snapshot.
+
+  /**
+   * Returns the state of a committed snapshot, or a later state that its store holds.
+   *
+   * @return the state, and the snapshot that the peer has to put into effect for it
+   * @throws DiskState.Unavailable if a leader's snapshot must not replace the state
+   */
+  Loaded load(SnapshotMeta meta) throws IOException {
+    State state;
+    try (var file = files.read(meta.id())) {
+      state = read(cancellationFlag.wrap(new SnapshotInputStream(file)), in -> readMap(meta, in));
+    } catch (Superseded later) {
+      var metadata = Metadata.decode(later.flushed.metadata());
+      var map = LayeredMap.of(later.store.content(), later.flushed.sum());
+      State laterState = read(streamOf(metadata.snapshot()), _ -> map);
+      return new Loaded(writeFile(later.store, metadata), laterState);
+    }
+    Store store = stores.find(format.mapOf(state.machineState())).orElseThrow();
+    if (!store.isImported()) {
+      return new Loaded(meta, state);
+    }
+    try {
+      var metadata = flush(store, state.at(meta.position()), meta.configuration());
+      var replacement = new Loaded(writeFile(store, metadata), state);
+      storeNumbers.put(meta.id(), store.number());
+      return replacement;
+    } catch (IOException | RuntimeException e) {
+      stores.delete(store.number());
+      throw e;
+    }
+  }
+
+  private State read(InputStream in, DiskFormat.MapReader reader) throws IOException {
+    return SnapshotContent.read(new Local(MapStream::write, reader), supportedVersion, in);
+  }
+
+  private LayeredMap readMap(SnapshotMeta meta, InputStream in) throws IOException {
+    var data = new DataInputStream(in);
+    byte[] magic = data.readNBytes(Integer.BYTES);
+    return switch (magic.length < Integer.BYTES ? 0 : ByteBuffer.wrap(magic).getInt()) {
+      case Reference.MAGIC -> open(meta, Reference.readFrom(data));
+      case MapStream.MAGIC ->
+          stores.importFrom(data, ConfigurationFormat.groupOf(meta.configuration()));
+      default ->
+          throw new DiskState.Unavailable(
+              "A state machine with its state in memory has written it, and an existing group"
+                  + " can't switch to a DiskStateMachine. Run the former state machine, and copy"
+                  + " its data to a new group.");
+    };
+  }
+
+  private LayeredMap open(SnapshotMeta meta, Reference reference) throws IOException {
+    storeNumbers.put(meta.id(), reference.store());
+    String location = stores.locationOf(reference.store());
+    Optional<Store> store;
+    Optional<StoreLayout.Flushed> flushed;
+    try {
+      store = stores.openExisting(reference.store(), reference.creator());
+      flushed = store.isEmpty() ? Optional.empty() : store.get().content().flushed();
+    } catch (IOException e) {
+      throw new DiskState.Unavailable(
+          "The state in "
+              + location
+              + " can't be opened. If it is corrupt and another peer is intact, delete that"
+              + " directory. "
+              + e.getMessage(),
+          e);
+    }
+    if (flushed.isEmpty()) {
+      throw lost(reference, "is missing, or its last batch was not written atomically");
+    }
+    var metadata = Metadata.decode(flushed.get().metadata());
+    requireCreator(metadata.creator(), reference, location);
+    LogPosition position = metadata.position();
+    if (position.index().isAfter(meta.position().index())) {
+      throw new Superseded(store.orElseThrow(), flushed.get());
+    }
+    if (!position.equals(meta.position()) || !flushed.get().sum().equals(reference.sum())) {
+      throw lost(
+          reference,
+          "is that of "
+              + position
+              + " and does not match the snapshot. The directory is an old copy, or"
+              + " DiskStore.sync is not durable");
+    }
+    return LayeredMap.of(store.orElseThrow().content(), reference.sum());
+  }
+
+  private static void requireCreator(GroupId creator, Reference reference, String location) {
+    if (!creator.equals(reference.creator())) {
+      throw new DiskState.Unavailable(
+          "The state in "
+              + location
+              + " belongs to the group with the id "
+              + creator
+              + ", not "
+              + reference.creator()
+              + ". Put this peer's directory back, or move the other one away.");
+    }
+  }
+
+  private IOException lost(Reference reference, String problem) throws IOException {
+    stores.close(reference.store());
+    return new IOException(
+        "The state in " + stores.locationOf(reference.store()) + " " + problem + ".");
+  }
+
+  // Deleting stores.
+
+  void keepAside(SnapshotId id) {
+    Optional.ofNullable(storeNumbers.get(id)).ifPresent(stores::keepAside);
+  }
+
+  /** Deletes the stores that none of the snapshots needs, unless one of these is unreadable. */
+  void retain(Collection<SnapshotId> ids) throws IOException {
+    storeNumbers.keySet().retainAll(ids);
+    if (storeNumbers.keySet().containsAll(ids)) {
+      var needed = new TreeSet<>(storeNumbers.values());
+      unnamed.ifPresent(needed::add);
+      stores.retain(needed);
+    }
+  }
+
+  void close() throws IOException {
+    stores.close();
+  }
+
+  /** The machine's format, with a replacement for the part that stands for the map. */
+  private final class Local implements SnapshotFormat<Object> {
+    private final DiskFormat.MapWriter writer;
+    private final DiskFormat.MapReader reader;
+
+    Local(DiskFormat.MapWriter writer, DiskFormat.MapReader reader) {
+      this.writer = writer;
+      this.reader = reader;
+    }
+
+    @Override
+    public void write(Object state, OutputStream out) throws IOException {
+      format.write(state, out, writer);
+    }
+
+    @Override
+    public Object read(InputStream in) throws IOException {
+      return format.read(in, reader);
+    }
+  }
+}

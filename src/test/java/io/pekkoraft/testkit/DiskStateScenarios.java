@@ -1,0 +1,260 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.DiskCounters;
+import io.pekkoraft.DiskCounters.Add;
+import io.pekkoraft.DiskCounters.AddTwice;
+import io.pekkoraft.DiskCounters.Clear;
+import io.pekkoraft.DiskCounters.Fail;
+import io.pekkoraft.DiskCounters.Fill;
+import io.pekkoraft.DiskCounters.Sum;
+import io.pekkoraft.DiskCounters.Take;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Simulations of a state machine whose state is on disk. */
+public final class DiskStateScenarios {
+  private static final int[] GROUP_SIZES = {3, 3, 5, 3, 2, 1, 3};
+  private static final Duration SETTLE = Duration.ofSeconds(2);
+
+  private DiskStateScenarios() {}
+
+  private static Simulation simulation(long seed) {
+    return Simulation.of(DiskCounters::new).seed(seed).settings("snapshots.keep-size = 0");
+  }
+
+  private static SimulatedStores storesOf(Cluster cluster, PeerId peer) {
+    return cluster.disk(peer).snapshots().states();
+  }
+
+  private static List<?> exportsOf(Cluster cluster, PeerId peer) {
+    return ((SimulatedSnapshots) storesOf(cluster, peer).exports()).committed();
+  }
+
+  private static void add(Cluster cluster, String key, long amount) {
+    cluster.replicate(new Add(key, amount), cluster.connected().size());
+    cluster.runFor(Duration.ofMillis(100));
+  }
+
+  private static List<StatusReply<LogPosition>> requestSnapshot(Cluster cluster, PeerId peer) {
+    var replies = new ArrayList<StatusReply<LogPosition>>();
+    cluster.<StatusReply<LogPosition>>ask(peer, TakeSnapshot::new, replies::add);
+    return replies;
+  }
+
+  private static void takeSnapshots(Cluster cluster) {
+    for (var peer : cluster.running()) {
+      var replies = requestSnapshot(cluster, peer);
+      cluster.await(peer + " has taken a snapshot", () -> !replies.isEmpty());
+      assertThat(replies.getFirst().isSuccess()).as("%s", replies).isTrue();
+    }
+    cluster.runFor(Duration.ofMillis(200));
+  }
+
+  private static void assertSumEverywhere(Cluster cluster, long expected) {
+    cluster.awaitLeader();
+    cluster.runFor(SETTLE);
+    for (var peer : cluster.running()) {
+      var read = cluster.read(peer, new Sum(""), ReadConsistency.follower());
+      cluster.runFor(Duration.ofMillis(500));
+      assertThat(read.result()).as("the sum on %s", peer).isEqualTo(expected);
+    }
+  }
+
+  /** All faults, with sessions, timers and handlers that throw after a change. */
+  public static Simulation.Run randomFaults(long seed) {
+    return Simulation.of(DiskCounters::new)
+        .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
+        .seed(seed)
+        .settings(Chaos.settings(seed))
+        .linearizable()
+        .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(15), new Workload()));
+  }
+
+  private static final class Workload implements Chaos.Workload {
+    @Override
+    public Command<?> command(int number, RandomGenerator random) {
+      var key = "k" + random.nextInt(12);
+      return switch (random.nextInt(10)) {
+        case 0 -> new AddTwice(key, -1 - number, random.nextInt(3000));
+        case 1 -> new Take(key, number);
+        case 2 -> random.nextInt(10) == 0 ? new Clear(number) : new Fail(key, number);
+        default -> new Add(key, number);
+      };
+    }
+
+    @Override
+    public Optional<Query<?>> query(RandomGenerator random) {
+      return random.nextInt(4) == 0
+          ? Optional.of(new Sum("k" + random.nextInt(3)))
+          : Optional.empty();
+    }
+
+    @Override
+    public int sessionClients() {
+      return 2;
+    }
+  }
+
+  /** The state grows, and all peers lose power. Nothing is ever exported. */
+  public static void growthAndRestart(long seed) {
+    simulation(seed)
+        .settings("snapshots { max-size = 10000, max-log-size = 64 KiB }")
+        .run(cluster -> {
+          for (var i = 0; i < 20; i++) {
+            cluster.replicate(new Fill(i + "/", 100), 3);
+            cluster.runFor(Duration.ofMillis(100));
+          }
+          for (var peer : cluster.peers()) {
+            var status = cluster.status(peer).orElseThrow();
+            assertThat(cluster.disk(peer).snapshots().committed())
+                .as("large changes are flushed at once, and are not in the snapshot")
+                .singleElement()
+                .matches(it -> it.position().index().equals(status.lastApplied()))
+                .matches(it -> it.length() < 1000);
+          }
+          add(cluster, "unflushed", 1);
+          cluster.peers().forEach(cluster::losePower);
+          cluster.peers().forEach(cluster::start);
+          assertSumEverywhere(cluster, 2001);
+          cluster.peers().forEach(peer -> assertThat(exportsOf(cluster, peer)).isEmpty());
+        });
+  }
+
+  /**
+   * The only peer dies between a write to its store and the sync, while a timer is pending and a
+   * client has missed a reply. It then loses power, in the second half before it has started again.
+   */
+  public static void storeAheadOfSnapshot(long seed) {
+    simulation(seed)
+        .peers(1)
+        .run(cluster -> {
+          var peer = cluster.awaitLeader();
+          add(cluster, "a", 1);
+          var client = cluster.newClient();
+          client.propose(new Add("a", 2));
+          cluster.runFor(Duration.ofMillis(500));
+          client.dropReplies();
+          var unanswered = client.propose(new AddTwice("a", 10, 3000));
+          cluster.runFor(Duration.ofMillis(100));
+          storesOf(cluster, peer).failNextSync();
+          requestSnapshot(cluster, peer);
+          cluster.await("the peer has stopped", () -> !cluster.isRunning(peer));
+          if (seed % 2 == 0) {
+            cluster.start(peer);
+            cluster.awaitLeader();
+            cluster.runFor(Duration.ofMillis(200));
+          }
+          cluster.losePower(peer);
+          cluster.start(peer);
+          client.reconnect();
+          cluster.runFor(Duration.ofSeconds(5));
+          assertThat(unanswered.result()).as("the reply from the session").isEqualTo(3L);
+          assertSumEverywhere(cluster, 23);
+        });
+  }
+
+  /** A follower's store holds entries that its log had not stored when the power failed. */
+  public static void storeAheadOfLog(long seed) {
+    simulation(seed)
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var former = cluster.awaitLeader();
+          var follower = cluster.others(former).getFirst();
+          takeSnapshots(cluster);
+          cluster.admin().transfer(former, Optional.of(cluster.others(former).getLast()));
+          cluster.runFor(SETTLE);
+          add(cluster, "a", 2);
+          storesOf(cluster, follower).failNextSync();
+          requestSnapshot(cluster, follower);
+          cluster.await("the peer has stopped", () -> !cluster.isRunning(follower));
+          storesOf(cluster, follower).syncAll();
+          cluster.loseEndOfLog(follower, 4);
+          cluster.start(follower);
+          add(cluster, "a", 4);
+          assertSumEverywhere(cluster, 7);
+        });
+  }
+
+  /** A follower needs an export, and loses power at a random moment of the transfer. */
+  public static void laggingFollower(long seed) {
+    simulation(seed)
+        .settings("snapshots { chunk-size = 500, window-size = 1000 }")
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).getFirst();
+          cluster.crash(follower);
+          cluster.replicate(new Fill("f", 300), 2);
+          add(cluster, "a", 2);
+          takeSnapshots(cluster);
+          cluster.start(follower);
+          cluster.await("the import is done", () -> storesOf(cluster, follower).names().size() > 1);
+          cluster.runFor(Duration.ofNanos(cluster.random().nextLong(1_000_000)));
+          cluster.losePower(follower);
+          cluster.start(follower);
+          add(cluster, "a", 4);
+          assertSumEverywhere(cluster, 307);
+          assertThat(storesOf(cluster, follower).names()).as("the former store is gone").hasSize(1);
+          assertThat(exportsOf(cluster, leader)).hasSize(1);
+          cluster.runFor(Duration.ofMinutes(2));
+          assertThat(exportsOf(cluster, leader)).isEmpty();
+          cluster.restart(follower);
+          assertSumEverywhere(cluster, 307);
+        });
+  }
+
+  /** A follower's store goes missing, or loses a batch that it had reported as durable. */
+  public static void lostStore(long seed) {
+    simulation(seed)
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var follower = cluster.others(cluster.awaitLeader()).getFirst();
+          var stores = storesOf(cluster, follower);
+          var restoreOldCopy = stores.copy();
+          add(cluster, "b", 2);
+          takeSnapshots(cluster);
+          cluster.crash(follower);
+          if (seed % 2 == 0) {
+            stores.names().forEach(stores::delete);
+          } else {
+            restoreOldCopy.run();
+          }
+          cluster.start(follower);
+          add(cluster, "c", 4);
+          assertSumEverywhere(cluster, 7);
+          assertThat(stores.names()).containsExactly("state-2");
+        });
+  }
+
+  /** The first snapshot of a cleared state fails after the store was written. */
+  public static void failedSnapshotFile(long seed) {
+    simulation(seed)
+        .settings("snapshots.retry-after = 1s")
+        .run(cluster -> {
+          var follower = cluster.others(cluster.awaitLeader()).getFirst();
+          add(cluster, "a", 1);
+          cluster.disk(follower).snapshots().refuseNew(true);
+          cluster.replicate(new Clear(1), 3);
+          add(cluster, "a", 2);
+          add(cluster, "b", 4);
+          assertSumEverywhere(cluster, 6);
+          cluster.disk(follower).snapshots().refuseNew(false);
+          cluster.restart(follower);
+          assertSumEverywhere(cluster, 6);
+          takeSnapshots(cluster);
+          assertThat(storesOf(cluster, follower).names()).hasSize(1);
+        });
+  }
+}

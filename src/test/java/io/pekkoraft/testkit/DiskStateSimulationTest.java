@@ -1,0 +1,57 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Seeds;
+import io.pekkoraft.WithoutLogging;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Runs {@link DiskStateScenarios}. */
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+@FullTier
+class DiskStateSimulationTest {
+  private static void overSeeds(int count, LongConsumer scenario) {
+    LongStream.rangeClosed(1, count).forEach(scenario);
+  }
+
+  @Test
+  @DisplayName("a growing state is flushed, not written to snapshots, and survives a power loss")
+  void growthAndRestart() {
+    overSeeds(1, DiskStateScenarios::growthAndRestart);
+  }
+
+  @Test
+  @DisplayName("a peer continues from a store that is ahead of its log")
+  void storeAheadOfLog() {
+    overSeeds(2, DiskStateScenarios::storeAheadOfLog);
+  }
+
+  @Test
+  @DisplayName("a lagging follower installs an export despite a power loss, and no files remain")
+  void laggingFollower() {
+    overSeeds(3, DiskStateScenarios::laggingFollower);
+  }
+
+  @Test
+  @DisplayName("a missing or outdated store is detected, and replaced with the leader's state")
+  void lostStore() {
+    overSeeds(2, DiskStateScenarios::lostStore);
+  }
+
+  @Test
+  @DisplayName("a store that no snapshot names is never read after a restart")
+  void failedSnapshotFile() {
+    overSeeds(1, DiskStateScenarios::failedSnapshotFile);
+  }
+
+  @Test
+  @DisplayName("under random faults, histories with sessions and timers are linearizable")
+  void randomFaults() {
+    overSeeds(Seeds.count(14), DiskStateScenarios::randomFaults);
+  }
+}
