@@ -199,7 +199,8 @@ class MicrometerTest {
   void invalidSettingPreventsSpawn() {
     var kit =
         ActorTestKit.create(
-            ConfigFactory.parseString("pekko-raft.metrics.max-groups = -1")
+            ConfigFactory.parseString(
+                    "pekko-raft { monitoring.metrics = micrometer, metrics.max-groups = -1 }")
                 .withFallback(ConfigFactory.load("in-memory")));
     try {
       assertThatThrownBy(

@@ -41,11 +41,11 @@ class MissingPekkoModuleTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"cluster", "cluster-typed"})
+  @ValueSource(strings = {"pekko-cluster", "pekko-cluster-typed"})
   @DisplayName("without Pekko's typed cluster, the error names it, and the include for one JVM")
   void missingCluster(String missing) {
     assertThatThrownBy(() ->
-            IsolatedClassPath.run(ClusterNode.class, jar -> !jar.contains(missing), List.of()))
+            IsolatedClassPath.run(ClusterNode.class, jar -> !jar.startsWith(missing), List.of()))
         .hasMessageContainingAll("pekko-cluster-typed_2.13", "pekko-raft-persistence");
   }
 
