@@ -58,6 +58,11 @@ public final class Shell {
    * @param err the standard error
    */
   public record Outcome(int exitCode, byte[] outBytes, String err) {
+    @Override
+    public String toString() {
+      return "exit code " + exitCode + "\n" + out() + err;
+    }
+
     private Outcome withOutput(byte[] written) {
       return new Outcome(exitCode, written, err);
     }
