@@ -1,5 +1,8 @@
 package io.pekkoraft;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.file.Path;
 import java.util.List;
 
 /** A state machine for tests that publishes a value for each key of a write, and counts writes. */
@@ -36,14 +39,41 @@ public final class KeyedMachine extends StateMachine<KeyedMachine.Writes> {
   }
 
   private Effect<Long, Writes> onWrite(Writes before, Write write) {
-    var effect = Effect().persist(new Writes(before.count() + 1));
+    return publish(write, Effect().persist(new Writes(before.count() + 1)))
+        .thenReply(before.count() + 1);
+  }
+
+  private static <S> Effect.Builder<S> publish(Write write, Effect.Builder<S> change) {
+    var effect = change;
     for (var key : write.keys()) {
       var value = key.endsWith("+") ? "x".repeat(600_000) : "v" + write.id();
       effect =
           effect.thenPublish(
               key, key.endsWith("!") ? new Unserializable() : new Changed(key, value));
     }
-    return effect.thenReply(before.count() + 1);
+    return effect;
+  }
+
+  /** Publishes the same values, and stores an entry on disk for each write. */
+  public static final class OnDisk extends DiskStateMachine {
+    @Override
+    protected DiskStore open(Path directory) throws Exception {
+      return new FileStore(directory);
+    }
+
+    @Override
+    public CommandHandler<DiskMap> commandHandler() {
+      return (context, map, command) -> {
+        var key = Long.toString(map.size()).getBytes(UTF_8);
+        return publish((Write) command, Effect().persist(map.put(key, key)))
+            .thenReply(map.size() + 1);
+      };
+    }
+
+    @Override
+    public QueryHandler<DiskMap> queryHandler() {
+      return (map, query) -> map.size();
+    }
   }
 
   @Override

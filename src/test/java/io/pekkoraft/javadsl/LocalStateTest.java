@@ -1,6 +1,7 @@
 package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,10 +9,13 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.DiskMap;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.KeyedMachine;
+import io.pekkoraft.KeyedMachine.Changed;
 import io.pekkoraft.KeyedMachine.Write;
 import io.pekkoraft.KeyedMachine.Writes;
+import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
@@ -187,6 +191,36 @@ class LocalStateTest {
 
     assertThat(cell.releases).hasValue(1);
     assertThatThrownBy(local::state).hasMessageContaining("is closed");
+  }
+
+  @Test
+  @DisplayName("a view of a state on disk outlasts a flush, and a watch from it outlasts a restart")
+  void onDisk() throws Exception {
+    var peers = PeerId.setOf("p1");
+    var group = RaftGroup.spawn(kit.system(), "disk", peers, KeyedMachine.OnDisk::new);
+    await(group.propose(Write.of("/a/1")));
+    var local = await(group.localState(DiskMap.class, LATEST));
+    await(group.propose(Write.of("/a/2", "/b")));
+    // The request is refused while the peer takes a snapshot of its own accord.
+    awaitUntil(() ->
+        await(
+            group
+                .admin()
+                .takeSnapshot(peers.first(), Duration.ofSeconds(40))
+                .handle((_, failure) -> failure == null)));
+    assertThat(local.state().entries(new byte[0])).hasSize(1);
+
+    await(group.stop());
+    var restarted = RaftGroup.spawn(kit.system(), "disk", peers, KeyedMachine.OnDisk::new);
+
+    var next = restarted.subscribe(Changed.class, Keys.prefix("/a/"), local.index());
+    assertThat(await(next.runWith(Sink.head(), kit.system())).values())
+        .extracting(Changed::key)
+        .containsExactly("/a/2");
+    assertThatThrownBy(() -> local.state().entries(new byte[0]).toList())
+        .as("the view of the closed store")
+        .isInstanceOf(IllegalStateException.class);
+    local.close();
   }
 
   @Test

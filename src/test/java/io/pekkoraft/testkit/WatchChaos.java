@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  * A random simulation of subscribers that select values by key, under all faults of {@link Chaos}.
  * The subscribers pause, lose their peers, crash and resume, and {@link NotificationOracle} checks
  * their values. With a large buffer no subscriber may fail, whatever snapshots the peers take. With
- * a small buffer or lost values, only a subscriber with unread values may fail.
+ * a small buffer or lost values, only a subscriber with unread values may fail. A third of the runs
+ * keep the state on disk.
  */
 public final class WatchChaos implements Chaos.Workload {
   private static final Duration DURATION = Duration.ofSeconds(15);
@@ -54,7 +55,7 @@ public final class WatchChaos implements Chaos.Workload {
   public static int run(long seed) {
     var hasLosses = seed % 2 == 1;
     var values = new int[1];
-    Simulation.of(KeyedMachine::new)
+    Simulation.of(() -> seed % 3 == 0 ? new KeyedMachine.OnDisk() : new KeyedMachine())
         .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
         .seed(seed)
         .settings(Chaos.settings(seed))

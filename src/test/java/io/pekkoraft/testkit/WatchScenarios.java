@@ -12,12 +12,14 @@ import io.pekkoraft.KeyedMachine.Write;
 import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
+import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.protocol.ClientMessage.PollKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -222,8 +224,10 @@ public final class WatchScenarios {
   }
 
   /** A watcher is away during a rolling restart, and then during a restart of all peers at once. */
-  public static void restarts(long seed) {
-    simulation(seed)
+  public static void restarts(long seed, Supplier<StateMachine<?>> machine) {
+    Simulation.of(machine)
+        .seed(seed)
+        .settings("snapshots.keep-size = 0")
         .run(cluster -> {
           write(cluster, "/a/1", "/b");
           for (var peer : cluster.peers()) {

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.KeyedMachine;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import java.util.function.LongConsumer;
@@ -60,7 +61,8 @@ class WatchSimulationTest {
   @Test
   @DisplayName("a watcher resumes behind the snapshots of all peers, after any restart")
   void restarts() {
-    overSeeds(WatchScenarios::restarts);
+    overSeeds(seed -> WatchScenarios.restarts(seed, KeyedMachine::new));
+    overSeeds(seed -> WatchScenarios.restarts(seed, KeyedMachine.OnDisk::new));
   }
 
   @Test
