@@ -15,6 +15,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,35 +134,38 @@ public final class DiskStateScenarios {
   }
 
   /**
-   * The only peer dies between a write to its store and the sync, while a timer is pending and a
-   * client has missed a reply. It then loses power, in the second half before it has started again.
+   * All peers die between a write to their stores and the sync, while a timer is pending and a
+   * client has missed a reply. They then lose power, with an even seed after another start.
    */
   public static void storeAheadOfSnapshot(long seed) {
     simulation(seed)
-        .peers(1)
+        .settings("client.timeout = 30s")
         .run(cluster -> {
-          var peer = cluster.awaitLeader();
           add(cluster, "a", 1);
           var client = cluster.newClient();
           client.propose(new Add("a", 2));
           cluster.runFor(Duration.ofMillis(500));
           client.dropReplies();
           var unanswered = client.propose(new AddTwice("a", 10, 3000));
-          cluster.runFor(Duration.ofMillis(100));
-          storesOf(cluster, peer).failNextSync();
-          requestSnapshot(cluster, peer);
-          cluster.await("the peer has stopped", () -> !cluster.isRunning(peer));
-          if (seed % 2 == 0) {
-            cluster.start(peer);
-            cluster.awaitLeader();
-            cluster.runFor(Duration.ofMillis(200));
+          cluster.runFor(Duration.ofMillis(300));
+          for (var peer : cluster.peers()) {
+            storesOf(cluster, peer).failNextSync();
+            requestSnapshot(cluster, peer);
           }
-          cluster.losePower(peer);
-          cluster.start(peer);
+          cluster.await("the peers have stopped", () -> cluster.running().isEmpty());
+          if (seed % 2 == 0) {
+            cluster.peers().forEach(cluster::start);
+            cluster.runFor(Duration.ofMillis(100));
+          }
+          cluster.peers().forEach(cluster::losePower);
+          cluster.peers().forEach(cluster::start);
           client.reconnect();
-          cluster.runFor(Duration.ofSeconds(5));
+          cluster.runFor(Duration.ofSeconds(8));
           assertThat(unanswered.result()).as("the reply from the session").isEqualTo(3L);
           assertSumEverywhere(cluster, 23);
+          for (var peer : cluster.peers()) {
+            assertThat(storesOf(cluster, peer).names()).containsExactly("state-1");
+          }
         });
   }
 
@@ -256,5 +260,37 @@ public final class DiskStateScenarios {
           takeSnapshots(cluster);
           assertThat(storesOf(cluster, follower).names()).hasSize(1);
         });
+  }
+
+  /** One peer computes another state. A repair replaces it, and keeps its store aside. */
+  public static void divergence(long seed) {
+    simulation(seed)
+        .settings("monitoring.state-check.interval = 500ms")
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var leader = cluster.awaitLeader();
+          var wrong = cluster.others(leader).getFirst();
+          cluster.oracles().tolerateDivergence();
+          cluster.deploy(wrong, Miscounting::new);
+          cluster.runFor(SETTLE);
+          add(cluster, "a", 2);
+          cluster.await(
+              "the difference is reported",
+              () ->
+                  cluster.explain(wrong).orElseThrow().problems().stream()
+                      .anyMatch(it -> it.kind() == Problem.Kind.STATE_DIVERGED));
+          cluster.runFor(SETTLE);
+          var replies = cluster.admin().repairState(leader);
+          cluster.await("the repair has ended", () -> !replies.isEmpty());
+          assertSumEverywhere(cluster, 3);
+          assertThat(storesOf(cluster, wrong).names()).containsExactly("diverged", "state-2");
+        });
+  }
+
+  private static final class Miscounting extends DiskCounters {
+    @Override
+    protected long amountOf(Add add) {
+      return add.amount() + 1;
+    }
   }
 }

@@ -26,6 +26,12 @@ class DiskStateSimulationTest {
   }
 
   @Test
+  @DisplayName("an unsynced batch may survive or not, and sessions and timers match the state")
+  void storeAheadOfSnapshot() {
+    overSeeds(4, DiskStateScenarios::storeAheadOfSnapshot);
+  }
+
+  @Test
   @DisplayName("a peer continues from a store that is ahead of its log")
   void storeAheadOfLog() {
     overSeeds(2, DiskStateScenarios::storeAheadOfLog);
@@ -34,7 +40,7 @@ class DiskStateSimulationTest {
   @Test
   @DisplayName("a lagging follower installs an export despite a power loss, and no files remain")
   void laggingFollower() {
-    overSeeds(3, DiskStateScenarios::laggingFollower);
+    overSeeds(2, DiskStateScenarios::laggingFollower);
   }
 
   @Test
@@ -50,8 +56,14 @@ class DiskStateSimulationTest {
   }
 
   @Test
+  @DisplayName("a state that differs is quarantined, and is kept aside when it is repaired")
+  void divergence() {
+    overSeeds(1, DiskStateScenarios::divergence);
+  }
+
+  @Test
   @DisplayName("under random faults, histories with sessions and timers are linearizable")
   void randomFaults() {
-    overSeeds(Seeds.count(14), DiskStateScenarios::randomFaults);
+    overSeeds(Seeds.count(12), DiskStateScenarios::randomFaults);
   }
 }

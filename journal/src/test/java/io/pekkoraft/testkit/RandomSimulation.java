@@ -27,6 +27,8 @@ enum RandomSimulation {
   NOTIFICATIONS(2, NotificationChaos::run),
   /** A plain group with subscribers that select keys. */
   WATCHES(2, WatchChaos::run),
+  /** A plain group whose state is on disk. */
+  DISK_STATE(2, DiskStateScenarios::randomFaults),
   WAL(1, JournalCrashTest::chaos),
   STORE(1, StoreScenarios::chaos),
   FENCING(1, FencingScenarios::chaos),

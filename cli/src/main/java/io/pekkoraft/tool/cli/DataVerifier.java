@@ -138,7 +138,10 @@ final class DataVerifier {
     try {
       recovered
           .flatMap(JournalVerifier.Summary::snapshot)
-          .ifPresent(meta -> SnapshotDirectory.check(snapshots, meta.id()));
+          .ifPresent(meta -> {
+            SnapshotDirectory.check(snapshots, meta.id());
+            StoreFiles.neededBy(snapshots, meta.id());
+          });
     } catch (SnapshotException e) {
       collector.damage(e.getMessage());
     }

@@ -186,6 +186,15 @@ final class DirectoryRecovery {
           "has no incomplete peer" + group.map(" of group "::concat).orElse("") + ".",
           "If the disks of the other nodes are lost permanently, use --new-group.");
     }
+    for (var peer : peers) {
+      if (StoreFiles.existIn(peer.name().directoryIn(data.snapshots()))) {
+        throw refusal(
+            "has lost entries of group "
+                + peer.name().group()
+                + ", whose state on disk may already include them.",
+            "Use --new-group on one node, which keeps that state.");
+      }
+    }
     peers.forEach(peer -> refuseIfIndexesMatter(peer, data, report));
     if (choice.voteAgain == null) {
       throw refusal(

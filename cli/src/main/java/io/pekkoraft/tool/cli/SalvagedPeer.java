@@ -15,10 +15,8 @@ import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,8 +28,11 @@ import java.util.TreeSet;
  * the log entries that follow the snapshot. The command {@code recover --salvage-to} writes this
  * data to a new directory, in which the peer becomes the only member of a new group.
  */
-record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log) {
-  private record Snapshot(Path file, SnapshotMeta meta) {}
+record SalvagedPeer(PeerName name, List<Path> snapshotFiles, SalvagedLog log) {
+  /**
+   * @param files the snapshot file, and the store of a {@code DiskStateMachine}
+   */
+  private record Snapshot(List<Path> files, SnapshotMeta meta) {}
 
   /**
    * Reads the usable data of each peer that has journal events (the stored changes of its Raft log
@@ -47,7 +48,7 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
         var snapshot = newestIntact(name.directoryIn(data.snapshots()));
         var log = new SalvagedLog(snapshot.map(Snapshot::meta));
         data.read(name, log);
-        peers.add(new SalvagedPeer(name, snapshot.map(Snapshot::file), log));
+        peers.add(new SalvagedPeer(name, snapshot.map(Snapshot::files).orElse(List.of()), log));
       }
       return peers;
     } catch (IOException e) {
@@ -80,8 +81,10 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     for (var item : SnapshotDirectory.list(directory)) {
       if (item.isCommitted() && item.id().isPresent()) {
         try {
-          intact.add(
-              new Snapshot(item.file(), SnapshotDirectory.check(directory, item.id().get())));
+          var meta = SnapshotDirectory.check(directory, item.id().get());
+          var files = new ArrayList<>(List.of(item.file()));
+          StoreFiles.neededBy(directory, meta.id()).ifPresent(files::add);
+          intact.add(new Snapshot(files, meta));
         } catch (SnapshotException damaged) {
           // Skip the corrupt snapshot, because an older snapshot, or the log alone, may still be
           // usable.
@@ -92,7 +95,7 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
   }
 
   void copySnapshotTo(Path dataDir) {
-    snapshotFile.ifPresent(file -> copySnapshot(file, dataDir));
+    snapshotFiles.forEach(file -> copySnapshot(file, dataDir));
   }
 
   /**
@@ -119,10 +122,7 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     var directory = name.directoryIn(ReadOnlyDataDir.defaultSnapshots(dataDir));
     try {
       DataDirectory.create(directory);
-      var copy = Files.copy(file, directory.resolve(file.getFileName()));
-      try (var channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
-        channel.force(true);
-      }
+      StoreFiles.copy(file, directory);
       DataDirectory.sync(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(

@@ -103,6 +103,10 @@ class AcceptLossTest {
     var eventStore = Files.createDirectory(data.resolve("state"));
     recover("--reuse-indexes", "--yes").exits(ExitCode.FAILED);
     Files.delete(eventStore);
+    var store = Files.createDirectories(data.resolve("snapshots/kv/p1/state-1"));
+    assertThat(recover("--reuse-indexes", "--yes").exits(ExitCode.FAILED).err())
+        .contains("state on disk");
+    Files.delete(store);
     recover("--actors", "--yes").exits(ExitCode.OK);
     assertThat(verify().exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
 

@@ -24,6 +24,8 @@ final class StoreRecords {
     /** "REF1" */
     static final int MAGIC = 0x52454631;
 
+    static final int BYTES = Integer.BYTES + 4 * Long.BYTES;
+
     void writeTo(OutputStream out) throws IOException {
       var data = new DataOutputStream(out);
       data.writeInt(MAGIC);

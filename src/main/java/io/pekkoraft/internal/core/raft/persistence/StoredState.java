@@ -3,6 +3,12 @@ package io.pekkoraft.internal.core.raft.persistence;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.disk.DiskFormat;
 import io.pekkoraft.internal.core.common.disk.LayeredMap;
+import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Reference;
+import io.pekkoraft.internal.core.raft.snapshotfile.StateStorage;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,6 +25,19 @@ public final class StoredState implements DiskState {
   @SuppressWarnings("unchecked") // The format only receives states of its own state machine.
   public StoredState(DiskFormat<?> format) {
     this.format = (DiskFormat<Object>) format;
+  }
+
+  /**
+   * Returns the name of the store that a snapshot refers to, or empty if the snapshot contains its
+   * state itself.
+   */
+  public static Optional<String> storeNamedBy(InputStream snapshot) throws IOException {
+    SnapshotContent.skipHeader(snapshot);
+    byte[] rest = snapshot.readNBytes(Reference.BYTES + 1);
+    var data = new DataInputStream(new ByteArrayInputStream(rest));
+    return rest.length == Reference.BYTES && data.readInt() == Reference.MAGIC
+        ? Optional.of(StateStorage.STORE_PREFIX + Reference.readFrom(data).store())
+        : Optional.empty();
   }
 
   DiskFormat<Object> format() {

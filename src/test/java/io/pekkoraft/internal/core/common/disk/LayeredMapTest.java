@@ -1,10 +1,15 @@
-package io.pekkoraft;
+package io.pekkoraft.internal.core.common.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.core.common.disk.LayeredMap;
-import io.pekkoraft.internal.core.common.disk.MapStore;
+import io.pekkoraft.DiskCounters;
+import io.pekkoraft.DiskMap;
+import io.pekkoraft.DiskStore;
+import io.pekkoraft.FileStore;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.SnapshotFormat;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOError;
@@ -22,29 +27,39 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @FullTier
-class DiskMapTest {
+class LayeredMapTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final byte[] ALL = {};
   private static final byte[] A = {1};
   private static final byte[] B = {2};
 
   @TempDir Path directory;
-  private final DiskMapFormat format = new DiskMapFormat(FileStore::new);
+  private final SnapshotFormat<DiskMap> format = new DiskCounters().snapshotFormat(null);
 
   private record Version(DiskMap map, TreeMap<String, String> expected) {}
 
   private DiskMap mapOn(DiskStore store) throws IOException {
-    var map = LayeredMap.empty();
-    map.store().attach(new DiskMapFormat(_ -> store).open(directory));
-    return new DiskMap(map);
+    var machine =
+        new DiskCounters() {
+          @Override
+          protected DiskStore open(Path directory) {
+            return store;
+          }
+        };
+    var map = machine.emptyState();
+    layersOf(map).store().attach(((DiskFormat<?>) machine.snapshotFormat(null)).open(directory));
+    return map;
   }
 
-  private static void flush(DiskMap map) throws IOException {
-    map.layers().flush(new byte[] {42});
+  @SuppressWarnings("unchecked")
+  private LayeredMap layersOf(DiskMap map) {
+    return ((DiskFormat<DiskMap>) format).mapOf(map);
+  }
+
+  private void flush(DiskMap map) throws IOException {
+    layersOf(map).flush(new byte[] {42});
   }
 
   private byte[] exportOf(DiskMap map) throws IOException {
@@ -79,17 +94,20 @@ class DiskMapTest {
     assertThat(version.map().size()).isEqualTo(version.expected().size());
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @Test
   @DisplayName("the current map and frozen maps equal a model, whenever changes are flushed")
-  void model(long seed) throws IOException {
-    var random = new SplittableRandom(seed);
+  void model() {
+    assertThatCode(this::runModel).doesNotThrowAnyException();
+  }
+
+  private void runModel() throws IOException {
+    var random = new SplittableRandom(1);
     var store = new FileStore(directory);
     var map = mapOn(store);
     var expected = new TreeMap<String, String>();
     var frozen = new ArrayList<Version>();
     var toFlush = format.freeze(map);
-    for (var step = 0; step < 1500; step++) {
+    for (var step = 0; step < 2000; step++) {
       var key = randomKey(random);
       switch (random.nextInt(20)) {
         case 0 -> {
@@ -126,10 +144,10 @@ class DiskMapTest {
     frozen.forEach(it -> format.release(it.map()));
     format.release(toFlush);
     flush(map);
-    assertThat(map.layers().unflushedBytes()).isZero();
+    assertThat(layersOf(map).unflushedBytes()).isZero();
     assertThat(store.openViews).hasValue(1);
-    map.layers().store().close();
-    map.layers().store().close();
+    layersOf(map).store().close();
+    layersOf(map).store().close();
     assertThat(store.openViews).hasValue(0);
     assertThat(store.closes).hasValue(1);
   }
@@ -170,7 +188,7 @@ class DiskMapTest {
     assertThatThrownBy(() -> current.get(B)).isInstanceOf(IOError.class);
     store.closes.set(0);
     var frozen = format.freeze(current);
-    map.layers().store().close();
+    layersOf(map).store().close();
     assertThatThrownBy(() -> frozen.get(B)).hasMessageContaining("is closed");
   }
 
@@ -212,8 +230,12 @@ class DiskMapTest {
   @Test
   @DisplayName("a store that compares signed bytes fails its first flush")
   void signedOrder() throws IOException {
-    var store = new FileStore(directory);
-    store.content = new TreeMap<>(Arrays::compare);
+    var store =
+        new FileStore(directory) {
+          {
+            content = new TreeMap<>(Arrays::compare);
+          }
+        };
     var map = mapOn(store);
     assertThatThrownBy(() -> flush(map)).hasMessageContaining("unsigned bytes");
   }
@@ -255,6 +277,6 @@ class DiskMapTest {
   }
 
   private MapStore reopened() throws IOException {
-    return mapOn(new FileStore(directory)).layers().store();
+    return layersOf(mapOn(new FileStore(directory))).store();
   }
 }

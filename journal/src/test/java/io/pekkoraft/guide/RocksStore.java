@@ -1,0 +1,87 @@
+package io.pekkoraft.guide;
+
+import io.pekkoraft.DiskStore;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+public final class RocksStore implements DiskStore {
+  static {
+    RocksDB.loadLibrary();
+  }
+
+  // Each change looks up the former value, so a filter saves a disk read for each new key.
+  private static final Options OPTIONS =
+      new Options()
+          .setCreateIfMissing(true)
+          .setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(new BloomFilter()));
+
+  private final RocksDB db;
+
+  public RocksStore(Path directory) throws RocksDBException {
+    db = RocksDB.open(OPTIONS, directory.toString());
+  }
+
+  @Override
+  public View view() {
+    var snapshot = db.getSnapshot();
+    var options = new ReadOptions().setSnapshot(snapshot);
+    return new View() {
+      @Override
+      public byte[] get(byte[] key) throws RocksDBException {
+        return db.get(options, key);
+      }
+
+      @Override
+      public void scan(byte[] from, BiPredicate<byte[], byte[]> visitor) throws RocksDBException {
+        try (var entries = db.newIterator(options)) {
+          entries.seek(from);
+          while (entries.isValid() && visitor.test(entries.key(), entries.value())) {
+            entries.next();
+          }
+          entries.status(); // Throws if the scan has ended because of an error.
+        }
+      }
+
+      @Override
+      public void close() {
+        options.close();
+        db.releaseSnapshot(snapshot);
+      }
+    };
+  }
+
+  @Override
+  public void write(List<Map.Entry<byte[], byte[]>> changes) throws RocksDBException {
+    try (var batch = new WriteBatch();
+        var options = new WriteOptions()) {
+      for (var change : changes) {
+        if (change.getValue() == null) {
+          batch.delete(change.getKey());
+        } else {
+          batch.put(change.getKey(), change.getValue());
+        }
+      }
+      db.write(options, batch);
+    }
+  }
+
+  @Override
+  public void sync() throws RocksDBException {
+    db.syncWal();
+  }
+
+  @Override
+  public void close() throws RocksDBException {
+    db.closeE();
+  }
+}
