@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -24,6 +25,13 @@ public final class CountingMetrics implements RaftMetrics.Factory {
 
     /** The sum of the durations that {@code applied} and {@code written} have reported. */
     public final LongAdder totalNanos = new LongAdder();
+
+    public final Set<String> slowHandlers = ConcurrentHashMap.newKeySet();
+
+    @Override
+    public void slowHandler(String kind, Class<?> type, long nanos) {
+      slowHandlers.add(kind + " " + type.getSimpleName());
+    }
 
     @Override
     public void proposed(int bytes) {

@@ -169,8 +169,16 @@ public record Problem(
      * because it has just started or has fallen far behind its leader.
      */
     CATCHING_UP(Severity.WARNING, Check.STARTED),
-    /** More than 10 000 committed entries are waiting to be applied. */
+    /**
+     * Committed entries wait for more than a second until they are applied, or more than 10 000 are
+     * waiting.
+     */
     APPLY_BACKLOG(Severity.WARNING),
+    /**
+     * A command or query has been running for more than a second, or has taken that long within the
+     * last minute. The text of the problem names its class.
+     */
+    SLOW_HANDLER(Severity.WARNING),
     /**
      * The peer's last attempt to take a snapshot has failed, so its log keeps growing, or the peer
      * could not install a snapshot from its leader.

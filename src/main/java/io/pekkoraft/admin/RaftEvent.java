@@ -167,7 +167,9 @@ public sealed interface RaftEvent {
        * An actor that was started with {@code RaftGroup.spawnWhileLeader} keeps failing on the
        * leader's node.
        */
-      LEADER_ACTOR_FAILING
+      LEADER_ACTOR_FAILING,
+      /** The leader was elected while it was far behind in applying its log. */
+      APPLY_BACKLOG
     }
 
     @Override
@@ -177,6 +179,7 @@ public sealed interface RaftEvent {
             case REQUESTED -> "an operator or the application requested it";
             case STOPPING -> peer + " is about to stop";
             case PREFERRED_LEADER -> to + " is preferred as leader";
+            case APPLY_BACKLOG -> peer + " is behind in applying its log";
             case DISK_STALLED -> "the disk of " + peer + " is stalled";
             case DISK_FULL -> "the disk of " + peer + " is nearly full";
             case APPLY_FAILED -> peer + " can't apply a committed entry";

@@ -67,7 +67,7 @@ final class LeadershipMutants {
             edit(
                 "LeadershipTransfer",
                 "&& (applier.lastApplied().equals(lastIndex) "
-                    + "|| applyRetry.failedEntry().isPresent())",
+                    + "|| applyRetry.failedEntry().isPresent() || applyLoop.hasBacklog())",
                 "")),
         mutant(
             "a peer with a low priority waits too long for peers with higher priorities to become"

@@ -8,6 +8,7 @@ import io.pekkoraft.testkit.HistoryScenarios;
 import io.pekkoraft.testkit.LeaderActorScenarios;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationScenarios;
+import io.pekkoraft.testkit.SlowHandlerScenarios;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerScenarios;
 import io.pekkoraft.testkit.UpgradeScenarios;
@@ -170,6 +171,12 @@ enum Scenario implements SeededScenario {
   REPAIR_WHILE_IDLE(10, RepairScenarios::idleGroup),
   ONLY_LOG_WITHOUT_STATE(10, RepairScenarios::onlyLogWithoutState),
   LOST_SNAPSHOT_OF_NEW_PEER(10, RepairScenarios::lostSnapshotOfNewPeer),
+  BLOCKED_HANDLER(1, SlowHandlerScenarios::blockedForAMinute),
+  BLOCKED_FOLLOWER(1, SlowHandlerScenarios::blockedFollowerBoundsItsLog),
+  SNAPSHOT_DURING_BATCH(3, SlowHandlerScenarios::snapshotDuringBatch),
+  CRASH_WITH_BACKLOG(20, SlowHandlerScenarios::crashWithBackloggedFollower),
+  TRANSFER_WITH_BACKLOG(3, SlowHandlerScenarios::transferWithBackloggedFollower),
+  ELECTED_WITH_BACKLOG(3, SlowHandlerScenarios::onlyBackloggedFollowerCanWin),
   LOST_SNAPSHOTS(10, RepairScenarios::lostSnapshots);
 
   private final int seeds;

@@ -155,6 +155,11 @@ public final class MessageListeners implements Extension {
     }
 
     @Override
+    public void slowHandler(String kind, Class<?> type, long nanos) {
+      metrics.slowHandler(kind, type, nanos);
+    }
+
+    @Override
     public void electionStarted() {
       metrics.electionStarted();
     }

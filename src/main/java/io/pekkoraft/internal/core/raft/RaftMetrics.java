@@ -107,6 +107,15 @@ public interface RaftMetrics {
    */
   default void subscriberTooLate() {}
 
+  /**
+   * Called while and after a handler of the state machine runs for a second or longer.
+   *
+   * @param kind "command" or "query"
+   * @param type the class of the command or query
+   * @param nanos the part of the handler's time that no earlier call has reported
+   */
+  default void slowHandler(String kind, Class<?> type, long nanos) {}
+
   /** Called when this peer has become a candidate. */
   default void electionStarted() {}
 

@@ -60,10 +60,12 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   }
 
   /**
-   * Records the measurements of one peer. The constructor registers all meters, so each is exported
-   * even before its first measurement.
+   * Records the measurements of one peer. The constructor registers all meters whose tags are
+   * known, so each is exported even before its first measurement.
    */
   static final class PeerMeters implements RaftMetrics {
+    private final MeterRegistry registry;
+    private final Tags tags;
     private final Counter commands;
     private final Counter commandBytes;
     private final Counter applied;
@@ -79,6 +81,8 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
     private final Map<Class<?>, Counter> reads = new HashMap<>();
 
     PeerMeters(MeterRegistry registry, Tags tags) {
+      this.registry = registry;
+      this.tags = tags;
       commands = RaftMeter.COMMANDS.counter(registry, tags);
       commandBytes = RaftMeter.COMMANDS_SIZE.counter(registry, tags);
       applied = RaftMeter.APPLIED.counter(registry, tags);
@@ -148,6 +152,13 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
     @Override
     public void subscriberTooLate() {
       notificationGaps.increment();
+    }
+
+    @Override
+    public void slowHandler(String kind, Class<?> type, long nanos) {
+      RaftMeter.SLOW_HANDLERS
+          .counter(registry, tags.and("kind", kind, "class", type.getName()))
+          .increment(nanos / 1e9);
     }
 
     @Override

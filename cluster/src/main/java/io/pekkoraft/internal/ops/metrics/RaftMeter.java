@@ -47,6 +47,10 @@ public enum RaftMeter {
       "notification.gaps",
       "Times that a peer has rejected a subscriber's request, because the peer no longer had the"
           + " requested notifications."),
+  SLOW_HANDLERS(
+      "handlers.slow",
+      Unit.SECONDS,
+      "Time in calls of command and query handlers that have taken a second or longer."),
   CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
   ELECTION("election", "Time from becoming a candidate to being elected."),
   WARNINGS("warnings", "Events that may require action by an operator."),

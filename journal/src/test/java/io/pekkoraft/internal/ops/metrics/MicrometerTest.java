@@ -151,6 +151,9 @@ class MicrometerTest {
       node.publish(
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1)));
+      new MicrometerRaftMetrics()
+          .of(node.kit().system(), "kv", PeerId.of("p1"))
+          .slowHandler("query", String.class, 1_000_000_000);
       node.eventually(() -> {
         var registry = MeterRegistration.get(node.kit().system()).registry();
         for (var meter : RaftMeter.values()) {
@@ -235,6 +238,7 @@ class MicrometerTest {
           LOG_ENTRIES ->
           List.of("group", "peer");
       case REFUSALS -> List.of("group", "peer", "reason");
+      case SLOW_HANDLERS -> List.of("group", "peer", "kind", "class");
       case READS -> List.of("group", "peer", "consistency");
       case WARNINGS -> List.of("group", "peer", "event");
       case SNAPSHOTS, SNAPSHOTS_SIZE -> List.of("group", "peer", "action");

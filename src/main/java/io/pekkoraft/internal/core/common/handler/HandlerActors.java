@@ -57,8 +57,9 @@ public final class HandlerActors {
     this.peerName = peerName;
     this.mode = mode;
     this.tellPeer = tellPeer;
-    this.commands = newActor("raft-commands-");
-    this.queries = newActor("raft-queries-");
+    // Names that start with "raft-" could collide with those of the groups' guardians.
+    this.commands = newActor("pekko-raft-commands-");
+    this.queries = newActor("pekko-raft-queries-");
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.group.client;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
@@ -17,6 +18,8 @@ import java.util.TreeMap;
  */
 final class LeaderHints {
   private final PeerTransport transport;
+  private final Map<PeerId, String> delays = new TreeMap<>();
+
   private final Map<PeerId, Optional<PeerId>> namedBy = new TreeMap<>();
 
   /**
@@ -34,6 +37,7 @@ final class LeaderHints {
 
   void record(PeerId from, NotLeader reply) {
     namedBy.put(from, reply.leader());
+    delays.remove(from);
     if (MachineVersion.isMismatch(reply.getMessage())) {
       versionMismatches.put(from, reply.getMessage());
     } else {
@@ -46,7 +50,21 @@ final class LeaderHints {
     }
   }
 
+  /** Records why a peer that may well be the leader has not served a request. */
+  void recordDelay(PeerId from, RaftException reply) {
+    if (reply instanceof RaftException.Overloaded) {
+      delays.put(from, reply.getMessage());
+    } else {
+      delays.putIfAbsent(
+          from,
+          from
+              + " is reachable, but has not answered. Its state machine may be running a slow"
+              + " command or query, which RaftAdmin.explain and `pekko-raft ctl explain` name.");
+    }
+  }
+
   void clear() {
+    delays.clear();
     namedBy.clear();
     versionMismatches.clear();
     quarantines.clear();
@@ -67,7 +85,15 @@ final class LeaderHints {
         .findFirst()
         .or(this::versionMismatch)
         .or(() -> quarantines.values().stream().findFirst())
-        .orElse("Check that a quorum of the peers is running." + firstUnreachable(peers));
+        .orElse(delay() + "Check that a quorum of the peers is running." + firstUnreachable(peers));
+  }
+
+  private String delay() {
+    return delays.entrySet().stream()
+        .filter(delay -> transport.whyUnreachable(delay.getKey()).isEmpty())
+        .findFirst()
+        .map(delay -> delay.getValue() + " ")
+        .orElse("");
   }
 
   private String firstUnreachable(List<PeerId> peers) {

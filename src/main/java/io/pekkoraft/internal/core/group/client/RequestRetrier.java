@@ -336,6 +336,7 @@ public final class RequestRetrier {
   private void onOverloaded(PendingRequest<?> request, PeerReply peerReply, Overloaded overloaded) {
     var now = now();
     if (request.retry() == Retry.UNTIL_DEADLINE) {
+      hints.recordDelay(peerReply.from(), overloaded);
       request.refused(peerReply.attempt(), overloaded, now + backoff(request));
     } else {
       pending.remove(peerReply.request());
@@ -354,6 +355,7 @@ public final class RequestRetrier {
       pending.remove(peerReply.request());
       request.failed(unknown);
     } else {
+      hints.recordDelay(peerReply.from(), unknown);
       // The first retry is immediate, because an unknown outcome usually means only that the leader
       // has stepped down.
       request.outcomeUnknown(

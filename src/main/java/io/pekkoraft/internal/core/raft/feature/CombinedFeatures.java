@@ -78,6 +78,16 @@ final class CombinedFeatures implements PeerFeature {
   }
 
   @Override
+  public boolean hasBacklog(PeerId follower) {
+    return Stream.of(features).anyMatch(feature -> feature.hasBacklog(follower));
+  }
+
+  @Override
+  public boolean postponesElection() {
+    return Stream.of(features).anyMatch(PeerFeature::postponesElection);
+  }
+
+  @Override
   public void onRoleChanged(Optional<PeerId> leader) {
     for (var feature : features) {
       feature.onRoleChanged(leader);

@@ -22,6 +22,9 @@ import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.feature.repair.FollowerRepair;
 import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
 import io.pekkoraft.internal.core.raft.feature.roundtrip.StateRoundTrips;
+import io.pekkoraft.internal.core.raft.feature.slow.ApplyBacklog;
+import io.pekkoraft.internal.core.raft.feature.slow.LeaderBacklogs;
+import io.pekkoraft.internal.core.raft.feature.slow.SlowHandlers;
 import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
 import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
 import io.pekkoraft.internal.core.raft.feature.version.ReadabilityReplies;
@@ -62,6 +65,8 @@ public final class PeerFeatures {
   private final HeldFormat heldFormat;
   private final StopSnapshot stopSnapshot;
   private final LeaderActorFailures actorFailures;
+  private final SlowHandlers slowHandlers;
+  private final ApplyBacklog backlog;
 
   /**
    * Creates the features that live as long as the peer.
@@ -100,6 +105,8 @@ public final class PeerFeatures {
         new NotificationPolls(
             context, state, peer.applier(), dataLoss, peer.trust(), versionMismatch::whyNotServing);
     this.stopSnapshot = new StopSnapshot(peer);
+    this.slowHandlers = new SlowHandlers(context, peer.applier().monitor());
+    this.backlog = new ApplyBacklog(context, state, peer.outbox(), peer.applyLoop());
     this.actorFailures = new LeaderActorFailures(context, state, peer.outbox());
     peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
     var captures = new StateCaptures(context.format(), peer.applier().mutations());
@@ -155,6 +162,7 @@ public final class PeerFeatures {
                 state, peer.outbox(), peer.snapshots(), replicator, leader.successors(), transfer),
             new LeaderReadiness(context, state, applier, peer.trust(), replicator.firstOwnIndex()),
             new FailingActorTransfer(actorFailures, leader),
+            new LeaderBacklogs(context, applier, peer.applyLoop(), leader),
             new LeaderTimers(context, state, applier, replicator, leader.commands(), transfer),
             new StalledLeaderTransfer(diskStall, leader.successors(), transfer),
             leader.commands().readability(),
@@ -185,6 +193,8 @@ public final class PeerFeatures {
                 state, peer.outbox(), context.codec(), peer.applier()::isOutdated),
             heldFormat,
             stopSnapshot,
+            slowHandlers,
+            backlog,
             actorFailures);
     return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));
   }
@@ -219,6 +229,14 @@ public final class PeerFeatures {
 
   public LeaderActorFailures leaderActorFailures() {
     return actorFailures;
+  }
+
+  public SlowHandlers slowHandlers() {
+    return slowHandlers;
+  }
+
+  public ApplyBacklog backlog() {
+    return backlog;
   }
 
   public QuarantineGuard quarantine() {

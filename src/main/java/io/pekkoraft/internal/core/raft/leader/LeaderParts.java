@@ -51,6 +51,7 @@ public record LeaderParts(
             outbox,
             applier,
             peer.applyRetry(),
+            peer.applyLoop(),
             contact,
             peer.transferReply(),
             replicator,

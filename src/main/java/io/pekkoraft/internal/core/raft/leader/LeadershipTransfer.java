@@ -9,6 +9,7 @@ import io.pekkoraft.admin.RaftEvent.LeadershipTransferEnded.Outcome;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.internal.core.raft.peer.ApplierView;
+import io.pekkoraft.internal.core.raft.peer.ApplyLoop;
 import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
@@ -42,6 +43,7 @@ public final class LeadershipTransfer {
   private final Outbox outbox;
   private final ApplierView applier;
   private final ApplyRetry applyRetry;
+  private final ApplyLoop applyLoop;
   private final LeaderContact leaderContact;
   private final TransferReply transferReply;
   private final Replicator replicator;
@@ -60,6 +62,7 @@ public final class LeadershipTransfer {
       Outbox outbox,
       ApplierView applier,
       ApplyRetry applyRetry,
+      ApplyLoop applyLoop,
       LeaderContact leaderContact,
       TransferReply transferReply,
       Replicator replicator,
@@ -69,6 +72,7 @@ public final class LeadershipTransfer {
     this.outbox = outbox;
     this.applier = applier;
     this.applyRetry = applyRetry;
+    this.applyLoop = applyLoop;
     this.leaderContact = leaderContact;
     this.transferReply = transferReply;
     this.replicator = replicator;
@@ -125,6 +129,12 @@ public final class LeadershipTransfer {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,
             to + " has lost its state, so it cannot lead. Try again when it is repaired.");
+      } else if (successors.hasBacklog(to) && !applyLoop.hasBacklog()) {
+        throw new ChangeRefused(
+            ChangeRefused.Reason.NOT_READY,
+            to
+                + " is behind in applying its log, so it could not answer commands. Try again when"
+                + " it has caught up.");
       } else {
         begin(to, Cause.REQUESTED).waiting.add(result -> reply(request, result));
         transferIfReady();
@@ -194,7 +204,7 @@ public final class LeadershipTransfer {
    * Sends {@code TimeoutNow} to the transfer target once the target has the whole log. The leader
    * also waits until it has applied all entries, so that its clients receive their results. A
    * leader that cannot apply an entry waits only for the target, because its clients have already
-   * received an error.
+   * received an error. So does a leader with an apply backlog, which would outlast the transfer.
    */
   public void transferIfReady() {
     var pending = currentTransfer.orElse(null);
@@ -209,7 +219,9 @@ public final class LeadershipTransfer {
     var lastIndex = state.log().lastIndex();
     return state.configuration().isVoter(successor)
         && replicator.followers().match(successor).equals(lastIndex)
-        && (applier.lastApplied().equals(lastIndex) || applyRetry.failedEntry().isPresent());
+        && (applier.lastApplied().equals(lastIndex)
+            || applyRetry.failedEntry().isPresent()
+            || applyLoop.hasBacklog());
   }
 
   /**

@@ -84,6 +84,10 @@ public final class TransferTargets {
     return features.get().whyIndispensable(member);
   }
 
+  boolean hasBacklog(PeerId follower) {
+    return features.get().hasBacklog(follower);
+  }
+
   private boolean isFit(PeerId voter) {
     return whyUnfit(voter).isEmpty();
   }

@@ -8,8 +8,10 @@ import io.pekkoraft.internal.core.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.apply.BacklogAge;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.replication.CatchUpTarget;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +30,9 @@ import java.util.Optional;
 public final class ApplyLoop {
   private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
 
+  /** For how long committed entries must wait to count as a {@linkplain #hasBacklog backlog}. */
+  public static final Duration BACKLOG = Duration.ofSeconds(1);
+
   private final PeerContext context;
   private final PeerState state;
   private final ApplierView applier;
@@ -36,6 +41,7 @@ public final class ApplyLoop {
   private final StateTrust trust;
 
   private final CatchUpTarget catchUpTarget;
+  private final BacklogAge backlogAge = new BacklogAge();
   private boolean continueRequested;
 
   /** True from the request for a batch until the peer has handled that batch's results. */
@@ -166,6 +172,7 @@ public final class ApplyLoop {
     isRequestedAgain = false;
     if (applyRetry.isWaiting() || context.isDiskStateLagging() || !trust.mayApply()) {
       isBatchPending = false;
+      backlogAge.reset();
       listener.attemptEnded(false);
       return;
     }
@@ -178,9 +185,25 @@ public final class ApplyLoop {
       applyInPlace(listener);
       return;
     }
+    backlogAge.update(applier.lastApplied(), state.log().committed(), context.nanoTime());
     var batch = ApplyBatch.of(state.log(), applier.lastApplied(), maxBatch(), trust::mayApplyAfter);
     applier.decoded().moveThrough(batch.last(), applier.idle().decoded());
     applier.lend(owned -> apply(owned, batch), result -> onResult(batch, result, listener));
+  }
+
+  /**
+   * Returns for how long committed entries currently wait for the state machine. The result is zero
+   * if the state machine runs in place, or if a test lets the clock jump.
+   */
+  public Duration backlogAge() {
+    return context.manualTime().isPresent()
+        ? Duration.ZERO
+        : Duration.ofNanos(backlogAge.nanos(context.nanoTime()));
+  }
+
+  /** Returns whether a new command would have to wait long for the earlier ones on this peer. */
+  public boolean hasBacklog() {
+    return isBatchPending && backlogAge().compareTo(BACKLOG) >= 0;
   }
 
   private int maxBatch() {
@@ -252,6 +275,9 @@ public final class ApplyLoop {
     });
     isBatchPending = false;
     var continues = result.hasMore() || isRequestedAgain;
+    if (!continues) {
+      backlogAge.reset();
+    }
     endAttempt(listener);
     if (continues) {
       applyCommitted(listener);

@@ -5,11 +5,11 @@ import io.pekkoraft.internal.core.common.handler.HandlerActors;
 import io.pekkoraft.internal.core.raft.persistence.SampledMutationCheck;
 import io.pekkoraft.internal.core.raft.rules.apply.MutationCheck;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,14 +111,19 @@ public final class HandlerMonitor implements MutationCheck {
   }
 
   /** Returns the calls that are running now, the command first. */
-  public Stream<Call> running() {
-    return Stream.concat(Stream.ofNullable(commands.running), Stream.ofNullable(queries.running));
+  public List<Call> running() {
+    Call command = commands.running;
+    Call query = queries.running;
+    if (command == null) {
+      return query == null ? List.of() : List.of(query);
+    }
+    return query == null ? List.of(command) : List.of(command, query);
   }
 
   /** Describes what the state machine is doing, as a sentence for an error message. */
   public String activity() {
     long now = nanoTime.getAsLong();
-    return running()
+    return running().stream()
         .min((a, b) -> Long.signum(a.startNanos() - b.startNanos()))
         .map(call ->
             "Its state machine has been running "

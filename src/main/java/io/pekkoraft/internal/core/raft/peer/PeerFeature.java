@@ -115,6 +115,19 @@ public interface PeerFeature {
     return false;
   }
 
+  /** Returns whether {@code follower} has reported an apply backlog. Called on the leader. */
+  default boolean hasBacklog(PeerId follower) {
+    return false;
+  }
+
+  /**
+   * Called when the election timer of a follower has expired. Returns true to make the follower
+   * wait for another election timeout, so that a better candidate can win.
+   */
+  default boolean postponesElection() {
+    return false;
+  }
+
   /** Called after a role has started, and when a follower learns which peer leads. */
   default void onRoleChanged(Optional<PeerId> leader) {}
 

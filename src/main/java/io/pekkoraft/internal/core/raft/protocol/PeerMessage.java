@@ -302,11 +302,21 @@ public sealed interface PeerMessage extends RaftMessage {
    * Asks the leader to prefer other peers as targets of a leadership transfer, because a leader's
    * actor has kept failing on the sender's node. A leader's actor is an actor of the application
    * that runs on a node while that node's peer is the leader. The follower repeats the message for
-   * as long as it regards the actor as failing.
+   * as long as it regards the actor as failing. A follower with an apply backlog sends the same
+   * message, which a leader of release 0.4.0 already understands.
    *
-   * @param lastFailure the latest term in which such an actor has failed on the sender's node
+   * @param lastFailure the latest term in which such an actor has failed on the sender's node. For
+   *     a backlog it is {@code term}, in which the sender cannot have run a leader's actor
    */
-  record AvoidAsLeader(PeerId from, Term term, Term lastFailure) implements FromMember {}
+  record AvoidAsLeader(PeerId from, Term term, Term lastFailure) implements FromMember {
+    public static AvoidAsLeader forBacklog(PeerId from, Term term) {
+      return new AvoidAsLeader(from, term, term);
+    }
+
+    public boolean reportsBacklog() {
+      return lastFailure.equals(term);
+    }
+  }
 
   /**
    * Sends a chunk of a snapshot to a follower that needs entries which the leader has discarded

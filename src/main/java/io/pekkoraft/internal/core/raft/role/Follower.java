@@ -215,7 +215,7 @@ final class Follower extends Role {
    * only forgets its leader, so that it no longer redirects clients to a peer that may be down.
    */
   private Role onElectionTimeout() {
-    if (shouldCampaign()) {
+    if (shouldCampaign() && !features.postponesElection()) {
       return become.preCandidate();
     }
     electionTimer.restart();

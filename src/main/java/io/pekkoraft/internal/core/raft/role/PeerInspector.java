@@ -144,6 +144,8 @@ record PeerInspector(
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
+    failures.addAll(features.slowHandlers().problems());
+    features.backlog().problem().ifPresent(failures::add);
     // A timer is a command that the state machine has scheduled for later. When it fires, every
     // peer applies the command, which may fail. Only the leader reports such failures, because all
     // peers would normally report the same ones.

@@ -105,9 +105,8 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
           && lastWarningNanos.compareAndSet(last, endNanos)) {
         LOG.warn(
             "The actor {} kept an event loop thread busy for {} ms, which can delay other groups."
-                + " Possible"
-                + " causes are a slow or blocking command or query handler, or a pause of the JVM."
-                + " If the handlers can't be made faster, set pekko-raft.dispatcher.executor ="
+                + " Possible causes are a slow serializer, a callback that blocks, or a pause of"
+                + " the JVM. If the cause can't be removed, set pekko-raft.dispatcher.executor ="
                 + " fork-join-executor",
             MailboxLookup.actorPath(mailbox),
             TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));

@@ -162,7 +162,8 @@ public final class PeerDiagnosis {
     // replaces them and they are not applied one by one.
     var appliedInLog = Math.max(status.lastApplied().value(), status.firstIndex().value() - 1);
     var unapplied = status.commitIndex().value() - appliedInLog;
-    if (unapplied > settings.limits().lagThreshold()) {
+    if (unapplied > settings.limits().lagThreshold()
+        && problems.stream().noneMatch(it -> it.kind() == Kind.APPLY_BACKLOG)) {
       add(Kind.APPLY_BACKLOG, "has " + unapplied + " entries that are committed, but not applied");
     }
     if (facts.preparingToStop()) {
