@@ -2,6 +2,7 @@ package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +13,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.IsolatedClassPath;
 import io.pekkoraft.OnePortNodes;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.PublishingMachine;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -20,6 +22,7 @@ import io.pekkoraft.tls.Certificates;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.concurrent.Callable;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,12 +61,17 @@ class OnePortTest {
         addresses.forEach((id, address) -> {
           var system = nodes.start(id.value(), address, "");
           var raft = RaftSettings.create(system);
-          groups.add(RaftGroup.spawn(system, "sum", id, addresses, SumMachine::new, raft));
+          groups.add(RaftGroup.spawn(system, "posts", id, addresses, PublishingMachine::new, raft));
           locks.add(RaftGroup.spawn(system, "locks", id, addresses, Locks::stateMachine, raft));
         });
         var seen = new ArrayList<Object>();
+        var start = await(groups.getFirst().readWithIndex(new PublishingMachine.GetCount()));
         for (var group : groups) {
-          seen.add(await(RaftClient.start(group).propose(new SumMachine.Add(2))));
+          seen.add(await(RaftClient.start(group).propose(PublishingMachine.Post.of("a", "b"))));
+        }
+        for (var group : groups) {
+          var posts = group.subscribe(PublishingMachine.Posted.class, start.index());
+          seen.add(await(posts.take(2).runWith(Sink.seq(), nodes.system("n1"))).size());
         }
         seen.add(await(groups.getFirst().admin().status()).keySet());
         seen.add(
@@ -74,7 +83,8 @@ class OnePortTest {
   }
 
   @Test
-  @DisplayName("groups and locks work over mutual TLS without the jars of Pekko's remoting")
+  @DisplayName(
+      "groups, subscriptions and locks work over mutual TLS without the jars of Pekko's remoting")
   void withoutRemoting() throws Exception {
     var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
     var seen =
@@ -90,16 +100,17 @@ class OnePortTest {
             FreePorts.next(),
             FreePorts.next());
 
-    assertThat(seen).isEqualTo("[2, 4, [n1, n2], true, true]");
+    assertThat(seen).isEqualTo("[2, 4, 2, 2, [n1, n2], true, true]");
   }
 
   @Test
-  @DisplayName("a node with a certificate of another cluster is rejected")
+  @DisplayName("a node with a certificate of another cluster is rejected until its files change")
   void otherCluster() throws Exception {
     var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
     Certificates.in(directory, "--cluster", "other", "--node", "n2=127.0.0.1");
     var addresses = OnePortNodes.freeAddresses("n1", "n2");
-    try (var nodes = new OnePortNodes(directory, "")) {
+    var reload = "pekko-raft.limits-for-tests.tls.reload-interval = 100ms";
+    try (var nodes = new OnePortNodes(directory, reload)) {
       addresses.forEach((id, address) -> {
         var system = nodes.start(id.value(), address, certificates.settings(id.value()));
         RaftGroup.of(system, "sum", addresses, RaftSettings.create(system));
@@ -108,6 +119,11 @@ class OnePortTest {
 
       awaitUntil(() -> node.counters().malformed() > 0);
       assertThat(node.isReachable(addresses.get(PeerId.of("n2")))).isFalse();
+
+      var valid = certificates.of("n1");
+      Files.copy(valid.certificate(), certificates.of("n2").certificate(), REPLACE_EXISTING);
+      Files.copy(valid.privateKey(), certificates.of("n2").privateKey(), REPLACE_EXISTING);
+      awaitUntil(() -> node.isReachable(addresses.get(PeerId.of("n2"))));
     }
   }
 
@@ -154,6 +170,32 @@ class OnePortTest {
           "without mutual TLS",
           "pekko-raft.node.tcp.hostname and bind-hostname");
       assertRefused(nodes.start("taken", address, ""), "change pekko-raft.node.tcp.port");
+    }
+  }
+
+  @Test
+  @DisplayName("if a node cannot be reached at its port, the errors on both sides name that port")
+  void closedPort() throws Exception {
+    var addresses = OnePortNodes.freeAddresses("n1", "n2");
+    var closed = addresses.get(N1);
+    try (var nodes = new OnePortNodes(directory, "pekko-raft.client.timeout = 200ms")) {
+      var groups = new ArrayList<RaftGroup>();
+      addresses.forEach((id, address) -> {
+        var settings = id.equals(N1) ? "pekko-raft.node.tcp.bind-port = " + FreePorts.next() : "";
+        var system = nodes.start(id.value(), address, settings);
+        groups.add(RaftGroup.of(system, "sum", addresses, RaftSettings.create(system)));
+      });
+      var port = "port " + closed.getPort().orElseThrow();
+
+      awaitUntil(() ->
+          RaftNode.get(nodes.system("n1"))
+              .whyUnreachable(addresses.get(PeerId.of("n2")))
+              .contains("does not connect back. Check that it can reach " + port));
+      awaitUntil(() ->
+          RaftNode.get(nodes.system("n2")).whyUnreachable(closed).contains("is running, because"));
+      assertThatThrownBy(() -> await(groups.getLast().read(new SumMachine.Get())))
+          .hasMessageContaining("cannot connect to " + port)
+          .hasMessageNotContaining("accept-newcomers");
     }
   }
 

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Inspect;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftMessage;
@@ -115,9 +116,8 @@ public record GroupPeers(
                 + peer
                 + ", "
                 + node
-                + ", does not answer this node. Check that it is running and can be reached. If"
-                + " that node does not know this node's address, that node needs"
-                + " pekko-raft.node.accept-newcomers = on.")
+                + ", does not answer this node. "
+                + RaftNode.get(system).whyUnreachable(node))
         .or(() ->
             Optional.of(
                 peer

@@ -100,6 +100,7 @@ public final class TcpTransport implements NodeTransport {
   private final ProcessEndDetector processEndDetector =
       new ProcessEndDetector(node -> this.listener.processEnded(node));
   private final HelloExchange hellos;
+  private final ConnectionAdvice advice;
   private volatile Listener listener;
 
   /**
@@ -114,6 +115,7 @@ public final class TcpTransport implements NodeTransport {
     this.uid = uid;
     this.hellos = new HelloExchange(this.self);
     this.settings = settings;
+    this.advice = new ConnectionAdvice(settings, self);
     settings.port(self); // Throws if the port that other nodes would connect to is out of range.
     this.bindAddress = settings.bindAddress(system.settings().config(), self);
     this.isNetworkTrusted = TrustedNetwork.isDeclared(system.settings().config());
@@ -378,21 +380,29 @@ public final class TcpTransport implements NodeTransport {
 
   private void onConnectFailed(Address node, OutboundConnection connection, Throwable failure) {
     LOG.debug("Can't connect to node {}", node, failure);
-    if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
+    var isRefused =
+        failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
+    if (isRefused) {
       processEndDetector.outboundRefused(node);
     }
-    connection.failed(failure.toString());
+    // A node that has not started yet refuses connections, and opens none of its own.
+    connection.failed(failure.toString(), !isRefused || processEndDetector.hasInbound(node));
   }
 
   private void warnUnreachable(Address node, String reason) {
     LOG.warn(
-        "Can't reach the peers on {} at port {}: {}. This node keeps trying. If the other node is"
-            + " running, check that no firewall blocks this port (its Artery port plus the port"
-            + " offset), and that"
-            + " pekko-raft.node.tcp.port-offset and the TLS settings match on both nodes.",
+        "Can't reach the peers on {}. {} This node keeps trying.",
         node,
-        settings.uncheckedPort(node),
-        reason);
+        advice.about(node, Optional.of(reason), processEndDetector.hasInbound(node)));
+  }
+
+  @Override
+  public String whyUnreachable(Address node) {
+    var connection = Optional.ofNullable(outbound.get(node));
+    var failure = connection.flatMap(OutboundConnection::failure);
+    return failure.isEmpty() && !isConnected(node)
+        ? "This node has no connection to it yet. Check that it is running."
+        : advice.about(node, failure, processEndDetector.hasInbound(node));
   }
 
   @Override
