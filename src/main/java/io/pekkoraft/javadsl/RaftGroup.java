@@ -603,8 +603,10 @@ public final class RaftGroup {
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     requireNonNull(command, "command must not be null");
-    return subscriptions.whenOpen(
-        admin.name(), () -> ask(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo)));
+    return subscriptions.proposeWhenOpen(
+        admin.name(),
+        admin.settings().limits().clientMaxPending(),
+        () -> ask(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo)));
   }
 
   /**

@@ -269,8 +269,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
           .apply(effect.timers(), context.index(), RuntimeState.INITIAL);
       return true;
     } catch (Applier.CannotApplyException e) {
-      oracles.effectNotSerializable(
-          command, "a peer would stop applying its log. " + e.getMessage());
+      oracles.effectNotSerializable(command, "a peer can't apply it. " + e.getMessage());
       return false;
     }
   }

@@ -428,7 +428,7 @@ final class Oracles {
    * <p>An effect can publish values to the state machine's subscribers. A real group would normally
    * lose these values if one of them cannot be serialized or if they are too large. An effect can
    * also start a timer, which submits another command later. If the timer's command cannot be
-   * serialized, a real group would normally stop applying its log.
+   * serialized, a real group would normally skip the command.
    *
    * @param problem a clause that names the cause, which follows the word "because" in the error
    *     message

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,22 @@ class BurstTest {
 
     assertThat(group.read(new Get())).isCompletedExceptionally();
     assertThat(group.withDirectCallbacks().propose(new Add(1))).isCompletedExceptionally();
+    assertThat(group.admin().members()).isNotDone();
+  }
+
+  @Test
+  @DisplayName("a client refuses commands beyond the limit before its actor receives them")
+  void client() {
+    var client = RaftClient.start(groupThatNeverAnswers());
+    assertRefusesBeyondLimit(() -> client.propose(new Add(1)));
+  }
+
+  @Test
+  @DisplayName("the commands that wait for a subscription to open are limited too")
+  void behindSubscription() {
+    var group = groupThatNeverAnswers();
+    group.subscribe(Long.class).runWith(Sink.ignore(), kit.system());
+    assertRefusesBeyondLimit(() -> group.propose(new Add(1)));
   }
 
   @Test

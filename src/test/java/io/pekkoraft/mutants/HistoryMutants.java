@@ -53,6 +53,24 @@ final class HistoryMutants {
                 "before.hasLegacyRules() && e.isDeterministic() && canUndo.getAsBoolean()",
                 "before != RuntimeState.INITIAL")),
         mutant(
+            "history: a timer without a serializer stops the group",
+            RULE,
+            Scenario.TIMER_SERIALIZER_ADDED,
+            edit("TimerChanges", "|| reason.startsWith(UNSERIALIZABLE_COMMAND)", "")),
+        mutant(
+            "history: other requests fail while a timer without a serializer is being skipped",
+            RULE,
+            Scenario.TIMER_SERIALIZER_ADDED,
+            edit("CommandAdmission", "&& !mayReject(failed.get())", "")),
+        mutant(
+            "history: a leader skips an earlier leader's command whose timer has no serializer",
+            RULE,
+            Scenario.TIMER_SERIALIZER_REMOVED,
+            edit(
+                "CommandAdmission",
+                "&& state.log().entry(failed.index()).term().equals(state.term())",
+                "")),
+        mutant(
             "history: the size of cached replies expires sessions",
             RULE,
             Scenario.LARGE_REPLIES,

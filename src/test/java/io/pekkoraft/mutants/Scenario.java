@@ -68,6 +68,7 @@ enum Scenario implements SeededScenario {
   OUTDATED_APPLIER(1, new UnitTests("core.raft.rules.apply.TimerApplierTest#outdated")),
   LEGACY_DELAY(1, new UnitTests("core.raft.rules.apply.TimerApplierTest#negativeDelay")),
   LARGE_REPLIES(1, new UnitTests("core.raft.rules.session.SessionTableTest#sizeExpiresNoSession")),
+  TIMER_SERIALIZER_REMOVED(2, HistoryScenarios::serializerOfTimerRemoved),
   NOTIFICATION_SERIALIZER_ADDED(2, HistoryScenarios::serializerOfNotificationAdded),
   TIMER_SERIALIZER_ADDED(2, HistoryScenarios::serializerOfTimerAdded),
   VERSION_DROPPED(2, HistoryScenarios::versionDroppedAfterRaise),

@@ -31,7 +31,7 @@ final class SnapshotMutants {
             Scenario.SHARED_MEMORY,
             edit(
                 "PeerSnapshots",
-                "available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7)",
+                "available() / 32 * (cannotApply() ? 24 : failedAtNanos.isPresent() ? 25 : 28)",
                 "available()")),
         mutant(
             "a small group has no minimum share of the memory budget",

@@ -193,14 +193,70 @@ public final class HistoryScenarios {
         scenario -> {
           var cluster = scenario.cluster;
           var leader = cluster.awaitLeader();
-          var request = cluster.propose(leader, new ChargeLater(1, 0));
+          var faulty = new ArrayList<Request<Long>>();
+          var others = new ArrayList<Request<Long>>();
+          for (var i = 0; i < 40; i++) {
+            if (i % 10 == 0) {
+              faulty.add(cluster.propose(leader, new ChargeLater(i, 0)));
+            }
+            others.add(cluster.propose(leader, new Charge(i)));
+            others.add(cluster.read(leader, new Total(), ReadConsistency.linearizable()));
+            cluster.runFor(Duration.ofMillis(1));
+          }
           cluster.runFor(SETTLE);
-          assertThat(request.outcome()).isEqualTo(Request.Outcome.UNKNOWN);
-          assertThat(scenario.explanationOf(leader)).contains(Unbound.class.getName());
+          assertThat(others).allMatch(it -> it.outcome() == Request.Outcome.DONE);
+          assertThat(faulty)
+              .allSatisfy(it ->
+                  assertThat(it.toString()).contains("had no effect", Unbound.class.getName()));
 
           scenario.rollOut(1, 1);
 
+          scenario.assertTotalOnEachPeer(200);
+        });
+  }
+
+  /** The command was acknowledged, so a release that lacks the serializer must not skip it. */
+  public static void serializerOfTimerRemoved(long seed) {
+    run(
+        seed,
+        true,
+        "",
+        scenario -> {
+          var cluster = scenario.cluster;
+          cluster.tolerateUnserializableEffects();
+          scenario.apply(new ChargeLater(1, 2000));
+
+          cluster.peers().forEach(cluster::crash);
+          cluster.peers().forEach(id -> cluster.deploy(id, () -> new Release(1, 1, false)));
+          cluster.runFor(SETTLE);
+          assertThat(scenario.explanationOf(cluster.peers().first()))
+              .contains(Unbound.class.getName());
+
+          scenario.deployAtOnce(1, 1);
           scenario.assertTotalOnEachPeer(5);
+        });
+  }
+
+  /** A follower that has the serializer may apply the command before it learns of the skip. */
+  public static void serializerOfTimerOnOneFollower(long seed) {
+    run(
+        seed,
+        false,
+        "",
+        scenario -> {
+          var cluster = scenario.cluster;
+          var leader = cluster.awaitLeader();
+          scenario.deploy(cluster.others(leader).iterator().next(), 1, 1);
+          cluster.runFor(SETTLE);
+
+          var request = cluster.propose(leader, new ChargeLater(1, 0));
+          cluster.runFor(SETTLE);
+          assertThat(request.toString()).contains("had no effect");
+
+          scenario.charge(1);
+          scenario.assertTotalOnEachPeer(5);
+          assertThat(cluster.peers())
+              .allMatch(id -> cluster.status(id).orElseThrow().pendingTimers() == 0);
         });
   }
 

@@ -71,7 +71,19 @@ class VersionSimulationTest {
   }
 
   @Test
-  @DisplayName("peers wait for the release that adds the serializer of a timer's command")
+  @DisplayName("an acknowledged command is not skipped when its timer's serializer is removed")
+  void serializerOfTimerRemoved() {
+    overSeeds(HistoryScenarios::serializerOfTimerRemoved);
+  }
+
+  @Test
+  @DisplayName("a follower that has the serializer of a timer's command agrees with the skip")
+  void serializerOfTimerOnOneFollower() {
+    overSeeds(HistoryScenarios::serializerOfTimerOnOneFollower);
+  }
+
+  @Test
+  @DisplayName("a command whose timer has no serializer fails alone, also in a later replay")
   void serializerOfTimerAdded() {
     overSeeds(HistoryScenarios::serializerOfTimerAdded);
   }

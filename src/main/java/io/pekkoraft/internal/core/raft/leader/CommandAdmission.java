@@ -50,6 +50,7 @@ public final class CommandAdmission {
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
   private final StateFault stateFault;
+  private final LogReserve reserve = new LogReserve();
 
   CommandAdmission(
       PeerContext context,
@@ -80,7 +81,7 @@ public final class CommandAdmission {
    */
   void requireAccepting(Optional<PeerId> successor) {
     successor.ifPresent(this::refuseDuringTransfer);
-    if (applyRetry.failedEntry().isPresent()) {
+    if (isBlockedByEntry()) {
       throw cannotApplyError();
     }
     requireOpen();
@@ -88,11 +89,39 @@ public final class CommandAdmission {
     try {
       requireCapacityInLog();
     } catch (Overloaded full) {
+      if (hasReserve()) {
+        return; // requireReserveIfLogIsFull decides, once the command's size is known.
+      }
       // If the state cannot be serialized, report that fault instead of the overload. No snapshot
       // can succeed with this fault, so the client must not be advised to wait for the next
       // snapshot.
       throw stateFault.refusal(state.group()).map(RaftException.class::cast).orElse(full);
     }
+  }
+
+  /**
+   * Lets a small command into a log that is full because snapshots fail; see {@link LogReserve}.
+   */
+  void requireReserveIfLogIsFull(int size) {
+    if (!hasReserve()) {
+      return;
+    }
+    try {
+      requireCapacityInLog();
+    } catch (Overloaded full) {
+      if (!reserve.tryTake(size, snapshots.reserveBytes(), context.nanoTime())) {
+        throw new Overloaded(
+            full.getMessage()
+                + " If the state is too large, pause the writers and send a small command that"
+                + " deletes much data. A reserve admits such commands.");
+      }
+    }
+  }
+
+  private boolean hasReserve() {
+    return snapshots.whyNotTaken().isPresent()
+        && stateFault.problem().isEmpty()
+        && context.copiedState().isEmpty();
   }
 
   /**
@@ -307,15 +336,28 @@ public final class CommandAdmission {
 
   /**
    * Returns the failed entry if the leader may skip it without an operator, because the entry would
-   * start a timer with a changed command. An entry of an earlier term does not qualify, because an
+   * start a timer with a faulty command. An entry of an earlier term does not qualify, because an
    * earlier leader may have acknowledged it.
    */
   Optional<FailedEntry> entryToReject() {
     return applyRetry
         .failedEntry()
-        .filter(it -> TimerChanges.isChangedCommand(it.reason()))
-        .filter(it -> state.log().entry(it.index()).term().equals(state.term()))
+        .filter(this::mayReject)
         .filter(it -> state.log().skippedBy(it.index()).isEmpty());
+  }
+
+  private boolean mayReject(FailedEntry failed) {
+    return TimerChanges.isFaultyCommand(failed.reason())
+        && state.log().entry(failed.index()).term().equals(state.term());
+  }
+
+  /**
+   * Returns true if this leader cannot apply an entry, and does not skip it by itself. Such a skip
+   * takes one round trip, so other requests wait for it instead of failing.
+   */
+  public boolean isBlockedByEntry() {
+    var failed = applyRetry.failedEntry();
+    return failed.isPresent() && !mayReject(failed.get());
   }
 
   /**

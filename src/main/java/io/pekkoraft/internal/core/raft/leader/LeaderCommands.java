@@ -138,6 +138,7 @@ public final class LeaderCommands {
     var entry = newEntry.apply(encoded.bytes());
     var size = entry.payload().size();
     pending.requireCapacityFor(size);
+    admission.requireReserveIfLogIsFull(size);
     var index = replicator.append(entry);
     pending.add(index, size, request.replyTo(), reply);
     if (encoded.readBack() instanceof Command<?> readBack) {

@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
+import org.slf4j.event.Level;
 
 /**
  * Decides when a peer takes a snapshot, and tracks which snapshot is in effect (§7). The
@@ -138,6 +139,7 @@ public final class PeerSnapshots {
     this.exports =
         workers.exporter().map(it -> new SnapshotExports(context, state, applier, trust, it));
     this.inEffect = recovered;
+    accountForState();
   }
 
   public Optional<SnapshotMeta> inEffect() {
@@ -494,12 +496,48 @@ public final class PeerSnapshots {
   /**
    * Returns the memory usage in bytes at which this peer, as a follower, rejects entries if it
    * cannot free memory. The limit is seven eighths of the memory budget that is available to this
-   * peer, or three quarters if the last snapshot failed or the peer cannot apply entries. It is
+   * peer, or three quarters if the peer cannot apply entries. If the last snapshot failed, it lies
+   * in between, at the end of the leader's {@linkplain #reserveBytes reserve}. The limit is
    * normally higher than the {@linkplain #leaderMemoryLimit leader's limit}, so that the entries
    * which the leader has accepted can still be committed.
    */
   public long followerMemoryLimit() {
-    return context.memory().available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7);
+    return context.memory().available()
+        / 32
+        * (cannotApply() ? 24 : failedAtNanos.isPresent() ? 25 : 28);
+  }
+
+  /**
+   * Returns how many more bytes a full log can take before followers would reject them. The reserve
+   * ends above three quarters of the memory, because a log may grow to that size before its first
+   * snapshot fails.
+   */
+  public long reserveBytes() {
+    return Math.min(
+        context.memory().available() / 32 * 25 - context.memory().usedBytes(),
+        maxLogBytes() / 2 - (state.log().bytes() - maxLogBytes()));
+  }
+
+  /** Returns a warning if the state is on its way to a size at which snapshots fail. */
+  public Optional<Problem> sizeWarning() {
+    if (!context.memory().isStateLarge()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Problem.of(
+                Problem.Kind.STATE_LARGE,
+                "has a snapshot of "
+                    + (sizeInEffect() >> 20)
+                    + " MiB, and the states of all peers on its node have "
+                    + (context.sharedMemory().stateBytes() >> 20)
+                    + " MiB, in a heap of "
+                    + (context.sharedMemory().heapBytes() >> 20)
+                    + " MiB. Snapshots fail when a state nears a quarter of the heap")
+            .withAdvice("Delete data, or raise the maximum heap size (-Xmx) of all nodes."));
+  }
+
+  private void accountForState() {
+    context.memory().setStateBytes(context.diskState().isPresent() ? 0 : sizeInEffect());
   }
 
   /** Whether this peer holds at least {@code limit} bytes of the memory budget. */
@@ -561,7 +599,12 @@ public final class PeerSnapshots {
   // The snapshot in effect.
 
   private void putInEffect(SnapshotMeta meta) {
+    var wasLarge = context.memory().isStateLarge();
     inEffect = Optional.of(meta);
+    accountForState();
+    if (!wasLarge) {
+      sizeWarning().ifPresent(it -> context.peerEventLog().log(Level.WARN, "{}", it));
+    }
     supersedingEvent = persistence.lastStagedEvent();
   }
 

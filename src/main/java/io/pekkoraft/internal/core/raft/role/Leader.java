@@ -289,7 +289,7 @@ final class Leader extends Role {
     }
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       peer.readReplies().answer(request);
-    } else if (peer.applyRetry().failedEntry().isPresent()) {
+    } else if (commands.admission().isBlockedByEntry()) {
       request.replyTo().tell(StatusReply.error(commands.admission().cannotApplyError()));
     } else {
       reads.add(request);

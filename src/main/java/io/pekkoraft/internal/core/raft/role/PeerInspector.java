@@ -142,6 +142,7 @@ record PeerInspector(
     peer.stateFault().problem().ifPresent(failures::add);
     peer.applier().mutations().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
+    peer.snapshots().sizeWarning().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
     failures.addAll(features.slowHandlers().problems());

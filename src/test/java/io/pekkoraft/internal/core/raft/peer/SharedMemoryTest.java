@@ -15,6 +15,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Take;
@@ -25,7 +27,9 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.protocol.ClientMessage.Explain;
 import java.time.Duration;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -142,6 +146,70 @@ class SharedMemoryTest {
     var take = peer.drainSnapshotWrites(Take.class).get(0);
     peer.receives(new Taken(snapshot(take.state().position(), "state")));
     assertThat(peer.receivesProposal("b").hasMessages()).isFalse();
+  }
+
+  @Test
+  @DisplayName(
+      "a full log whose snapshots fail still admits a small deletion, even after a flood of small"
+          + " commands")
+  void deletionInFullLog() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).underManualTime().replicatingLeader();
+    proposesUntilRejected(peer, true);
+    var full = peer.lastIndex();
+
+    for (var i = 0; i < 1000; i++) {
+      peer.receivesProposal("put");
+    }
+    assertThat(peer.lastIndex() - full).isBetween(1L, 100L);
+
+    peer.advanceTime(Duration.ofMinutes(2));
+    peer.receivesProposal(LARGE_COMMAND);
+    failsSnapshots(peer);
+    var deletion = peer.receivesProposal("delete");
+    peer.receives(accepted(P2, peer.term(), peer.lastIndex()));
+    assertThat(deletion.receiveMessage().isSuccess()).isTrue();
+
+    peer.advanceTime(Duration.ofSeconds(5));
+    peer.receivesProposal(LARGE_COMMAND);
+    var take = peer.drainSnapshotWrites(Take.class).getLast();
+    peer.receives(new Taken(snapshot(take.state().position(), "state")));
+    assertThat(peer.receivesProposal(LARGE_COMMAND).hasMessages()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a follower whose snapshots fail has room for the whole reserve of its leader")
+  void followerAcceptsReserve() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+    for (var index = 1; index < TOO_MANY_ENTRIES; index++) {
+      receivesLargeEntry(peer, index);
+      failsSnapshots(peer);
+    }
+    assertThat(budget.used()).isGreaterThan(budget.max() / 32 * 25);
+  }
+
+  @Test
+  @DisplayName("a state is reported at a sixteenth of the heap, or earlier beside other states")
+  void largeState() {
+    var heap = new MemoryBudget(2000 * KIB, 1600);
+    var peer = given().inTerm(1).withMemoryBudget(heap).follower();
+
+    assertThat(isLargeAfterSnapshot(peer, 1, 100)).isFalse();
+    assertThat(isLargeAfterSnapshot(peer, 2, 101)).isTrue();
+    assertThat(isLargeAfterSnapshot(peer, 3, 50)).isFalse();
+    var other = heap.open(() -> {});
+    other.setStateBytes(300);
+    assertThat(isLargeAfterSnapshot(peer, 4, 50)).isTrue();
+    other.close();
+    assertThat(isLargeAfterSnapshot(peer, 5, 50)).isFalse();
+  }
+
+  private static boolean isLargeAfterSnapshot(PeerUnderTest peer, long index, int bytes) {
+    receivesLargeEntry(peer, index);
+    peer.receives(new Taken(snapshot(at(term(1), index(index)), "x".repeat(bytes))));
+    var inbox = TestInbox.<Explanation>create();
+    peer.receives(new Explain(inbox.getRef()));
+    return inbox.receiveMessage().problems().stream()
+        .anyMatch(problem -> problem.kind() == Problem.Kind.STATE_LARGE);
   }
 
   @Test

@@ -41,6 +41,9 @@ public final class TimerChanges {
   private static final String CHANGED_COMMAND =
       "The command starts a timer whose command would change: ";
 
+  private static final String UNSERIALIZABLE_COMMAND =
+      "The command starts a timer whose command can't be serialized and deserialized. ";
+
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final CommandCodec codec;
@@ -102,11 +105,11 @@ public final class TimerChanges {
 
   /**
    * Returns true if {@code reason} says that an entry was not applied because serialization changes
-   * the command of a timer. The leader skips such an entry at once. The skip is in the log, so the
-   * command stays without effect even if a later release corrects the class.
+   * or rejects the command of a timer. The leader skips such an entry at once. The skip is in the
+   * log, so the command stays without effect even if a later release corrects the class.
    */
-  public static boolean isChangedCommand(String reason) {
-    return reason.startsWith(CHANGED_COMMAND);
+  public static boolean isFaultyCommand(String reason) {
+    return reason.startsWith(CHANGED_COMMAND) || reason.startsWith(UNSERIALIZABLE_COMMAND);
   }
 
   private void requireWithinLimits(TimerTable timers, RuntimeState before) {
@@ -125,16 +128,17 @@ public final class TimerChanges {
   }
 
   /**
-   * Serializes the command of a timer. If serialization fails, the peer stops applying entries. The
-   * peer can neither drop the timer nor reject the effect, because another peer that has the
-   * serializer would start the timer, and the states of the two peers would diverge.
+   * Serializes the command of a timer. If serialization fails, the peer stops applying entries,
+   * normally until the leader has skipped the entry. The peer can neither drop the timer nor reject
+   * the effect, because another peer that has the serializer would start the timer, and the states
+   * of the two peers would diverge.
    *
    * <p>A different rule applies if a leader running release 0.3.0 appended the command that starts
    * the timer. As in that release, the effect is then rejected, provided that all peers are
    * expected to fail in the same way and that the change to the state can be undone.
    *
    * <p>The peer also stops if the timer would apply a different command than it was started with,
-   * until the leader has skipped the entry; see {@link #isChangedCommand}. If the change to the
+   * until the leader has skipped the entry; see {@link #isFaultyCommand}. If the change to the
    * state cannot be undone, the peer restarts instead, until the class is corrected. Release 0.4.0
    * accepted such a timer, so this rule begins with the entry that raises the group's format
    * version.
@@ -154,6 +158,14 @@ public final class TimerChanges {
               + EffectRefusal.adviceFor(command);
       if (before.hasLegacyRules() && e.isDeterministic() && canUndo.getAsBoolean()) {
         throw EffectRefusal.because(problem + ". Cause: " + e.getMessage());
+      }
+      if (e.isDeterministic() && canUndo.getAsBoolean()) {
+        throw new CannotApplyException(
+            UNSERIALIZABLE_COMMAND
+                + EffectRefusal.adviceFor(command)
+                + ". Cause: "
+                + e.getMessage(),
+            e);
       }
       throw new CannotApplyException(
           "The command's effect can't be applied, because "
