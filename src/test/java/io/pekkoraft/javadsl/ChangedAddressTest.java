@@ -11,6 +11,8 @@ import io.pekkoraft.OnePortNodes;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.Transfers;
+import io.pekkoraft.internal.core.common.files.NodeFormat;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -103,6 +105,20 @@ class ChangedAddressTest {
     assertThat(file).exists();
     await(groups.get(N2).delete());
     assertThat(file).doesNotExist();
+  }
+
+  @Test
+  @DisplayName("a node that can still be rolled back to 0.4.0 stores no address")
+  void needsFinalizedUpgrade() {
+    nodes = new OnePortNodes(directory, "");
+    var system = nodes.start("n1", old.get(N1), "");
+    NodeFormat.get(system).record(FormatVersions.SUPPORTED.oldest());
+    var group =
+        RaftGroup.spawn(system, "sum", N1, old, SumMachine::new, RaftSettings.create(system));
+
+    assertThatThrownBy(() -> await(group.admin().changeAddress(N3, OnePortNodes.freeAddress())))
+        .hasMessageContaining("has not been finalized");
+    assertThat(addressOf(N3, "n1")).contains(old.get(N3));
   }
 
   @Test

@@ -299,7 +299,7 @@ public final class ClusterDiagnosis {
         "No mutual TLS on "
             + names(nodes)
             + ": any process that reaches the port of Pekko Raft can read and delete all data.";
-    var problem = Problem.of(Kind.NO_MUTUAL_TLS, text).withAdvice("Turn on mutual TLS for Artery.");
+    var problem = Problem.of(Kind.NO_MUTUAL_TLS, text).withAdvice("Turn on mutual TLS.");
     return nodes.isEmpty() ? Stream.empty() : Stream.of(problem.withNodes(nodes));
   }
 

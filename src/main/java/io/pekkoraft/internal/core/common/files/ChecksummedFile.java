@@ -96,6 +96,12 @@ public record ChecksummedFile(Path path) {
     DataDirectory.sync(path.toAbsolutePath().getParent());
   }
 
+  /** Like {@link #write}, but first creates the file's directory if it is missing. */
+  public void writeWithDirectory(String text) throws IOException {
+    DataDirectory.create(path.toAbsolutePath().getParent());
+    write(text);
+  }
+
   private static byte[] lastLine(byte[] text) {
     var crc = new CRC32C();
     crc.update(text);

@@ -13,7 +13,6 @@ import io.pekkoraft.internal.core.common.jackson.NoActorRefs;
 import io.pekkoraft.internal.core.common.jackson.PlainValuesModule;
 import io.pekkoraft.internal.core.common.jackson.RenamedFields;
 import io.pekkoraft.internal.core.common.jackson.TimeZones;
-import io.pekkoraft.internal.core.common.util.NodeAddress;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.util.Collections;
@@ -123,7 +122,7 @@ public final class CborValueSerializer extends JacksonSerializer {
         it -> {
           var mapper = keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system);
           var config = system.settings().config();
-          return NodeAddress.isOnePort(config)
+          return !config.getString("pekko-raft.node.tcp.port").isEmpty()
                   && config.getString("pekko.actor.provider").equals("local")
               ? mapper.registerModule(new NoActorRefs())
               : mapper;

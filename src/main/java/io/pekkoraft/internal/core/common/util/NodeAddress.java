@@ -31,7 +31,7 @@ public final class NodeAddress {
   }
 
   /** Returns true if the configuration is that of a one-port node. */
-  public static boolean isOnePort(Config config) {
+  private static boolean isOnePort(Config config) {
     return !config.getString(TCP + "port").isEmpty();
   }
 

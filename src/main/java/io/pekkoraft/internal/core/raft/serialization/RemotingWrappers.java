@@ -1,13 +1,14 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.pattern.StatusReply;
-import org.apache.pekko.protobufv3.internal.ByteString;
-import org.apache.pekko.protobufv3.internal.UnknownFieldSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -21,10 +22,10 @@ final class RemotingWrappers {
   /** The id of Pekko's {@code MiscMessageSerializer}. */
   static final int SERIALIZER_ID = 16;
 
-  // The field numbers of the protobuf message Payload in Pekko's ContainerFormats.proto.
-  private static final int CONTENT = 1;
-  private static final int CONTENT_SERIALIZER = 2;
-  private static final int CONTENT_MANIFEST = 4;
+  // The protobuf tags (field number and wire type) of Payload in Pekko's ContainerFormats.proto.
+  private static final byte CONTENT = (1 << 3) | 2;
+  private static final byte CONTENT_SERIALIZER = 2 << 3;
+  private static final byte CONTENT_MANIFEST = (4 << 3) | 2;
 
   private RemotingWrappers() {}
 
@@ -36,7 +37,7 @@ final class RemotingWrappers {
         case "C" -> scala.Option.apply(bytes.length == 0 ? null : payload(unwrap(bytes), contents));
         case "S" -> StatusReply.success(payload(bytes, contents));
         case "SA" -> StatusReply.ack();
-        case "SM" -> StatusReply.error(ByteString.copyFrom(unwrap(bytes)).toStringUtf8());
+        case "SM" -> StatusReply.error(new String(unwrap(bytes), UTF_8));
         case "DONE" -> Done.done();
         case "NU" -> NotUsed.getInstance();
         default ->
@@ -50,23 +51,62 @@ final class RemotingWrappers {
 
   /** Returns the content of a message that has a single field. */
   private static byte[] unwrap(byte[] message) throws IOException {
-    return bytesOf(UnknownFieldSet.parseFrom(message), 1).toByteArray();
+    return Fields.of(message).content();
   }
 
   private static Object payload(byte[] message, Deserializer contents) throws IOException {
-    var fields = UnknownFieldSet.parseFrom(message);
-    var serializerIds = fields.getField(CONTENT_SERIALIZER).getVarintList();
-    if (serializerIds.isEmpty()) {
-      throw new IOException("The content of a wrapper has no serializer id.");
-    }
-    return contents.read(
-        bytesOf(fields, CONTENT).toByteArray(),
-        serializerIds.getLast().intValue(),
-        bytesOf(fields, CONTENT_MANIFEST).toStringUtf8());
+    var fields = Fields.of(message);
+    return contents.read(fields.content(), fields.serializerId(), fields.manifest());
   }
 
-  private static ByteString bytesOf(UnknownFieldSet fields, int number) {
-    var values = fields.getField(number).getLengthDelimitedList();
-    return values.isEmpty() ? ByteString.EMPTY : values.getLast();
+  /** Parsed here, because Pekko's copy of the protobuf library is internal. */
+  private record Fields(ByteBuffer bytes, int serializerId, String manifest) {
+    static Fields of(byte[] message) throws IOException {
+      var in = ByteBuffer.wrap(message);
+      var content = ByteBuffer.allocate(0);
+      var serializerId = 0;
+      var manifest = "";
+      while (in.hasRemaining()) {
+        switch (in.get()) {
+          case CONTENT -> content = delimited(in);
+          case CONTENT_SERIALIZER -> serializerId = (int) varint(in);
+          case CONTENT_MANIFEST -> manifest = UTF_8.decode(delimited(in)).toString();
+          default -> throw malformed();
+        }
+      }
+      return new Fields(content, serializerId, manifest);
+    }
+
+    byte[] content() {
+      var copy = new byte[bytes.limit()];
+      bytes.get(0, copy);
+      return copy;
+    }
+  }
+
+  private static ByteBuffer delimited(ByteBuffer in) throws IOException {
+    var length = varint(in);
+    if (length < 0 || length > in.remaining()) {
+      throw malformed();
+    }
+    var field = in.slice(in.position(), (int) length);
+    in.position(in.position() + (int) length);
+    return field;
+  }
+
+  private static long varint(ByteBuffer in) throws IOException {
+    var value = 0L;
+    for (var shift = 0; shift < Long.SIZE && in.hasRemaining(); shift += 7) {
+      var next = in.get();
+      value |= (next & 0x7FL) << shift;
+      if (next >= 0) {
+        return value;
+      }
+    }
+    throw malformed();
+  }
+
+  private static IOException malformed() {
+    return new IOException("A wrapper in the format of pekko-remote is malformed.");
   }
 }

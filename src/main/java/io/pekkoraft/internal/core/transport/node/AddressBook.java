@@ -4,7 +4,6 @@ import static java.util.stream.Collectors.joining;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
-import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.NodeAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -125,8 +124,7 @@ final class AddressBook {
     }
     if (file.isPresent()) {
       try {
-        DataDirectory.create(file.get().path().resolveSibling(""));
-        file.get().write(textOf(merged));
+        file.get().writeWithDirectory(textOf(merged));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

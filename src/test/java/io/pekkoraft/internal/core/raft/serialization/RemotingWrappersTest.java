@@ -33,6 +33,7 @@ class RemotingWrappersTest {
         List.of(
             Optional.empty(),
             Optional.of(""),
+            Optional.of("x".repeat(20_000)),
             Optional.of(new SumMachine.Add(3)),
             scala.Option.empty(),
             scala.Option.apply(7L),
@@ -49,6 +50,10 @@ class RemotingWrappersTest {
       assertThat(RemotingWrappers.read(bytes, manifest, contents)).isEqualTo(value);
     }
     assertThatThrownBy(() -> RemotingWrappers.read(new byte[0], "G", contents))
-        .hasMessageContaining("pekko-remote");
+        .hasMessageContaining("Add that dependency");
+    for (var bytes : List.of(new byte[] {10, 5, 1}, new byte[] {10, -1}, new byte[] {99})) {
+      assertThatThrownBy(() -> RemotingWrappers.read(bytes, "H", contents))
+          .hasMessageContaining("malformed");
+    }
   }
 }
