@@ -11,7 +11,6 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -115,7 +114,7 @@ public record PublishedValues(
   }
 
   private static void addSizeProblems(List<Value> values, Map<String, String> problems) {
-    var sizes = new HashMap<String, Long>();
+    var sizes = new LinkedHashMap<String, Long>();
     values.forEach(value -> sizes.merge(value.key(), value.size(), Long::sum));
     String beyondTotal =
         tooLarge(
