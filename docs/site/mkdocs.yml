@@ -62,6 +62,7 @@ nav:
           - A state machine on three nodes: docs/raft/several-nodes.md
       - How-to guides:
           - Write a state machine: docs/raft/state-machines.md
+          - Keep a large state on disk: docs/raft/state-on-disk.md
           - Use a group from an actor: docs/raft/actors.md
           - Time and timers: docs/raft/time-and-timers.md
           - Publish and subscribe: docs/raft/notifications.md

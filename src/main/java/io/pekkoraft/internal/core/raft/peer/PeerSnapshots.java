@@ -208,7 +208,7 @@ public final class PeerSnapshots {
         && policy.isDue(sinceSnapshot, sizes(), this::intervalFactor, mustFreeMemory)) {
       take();
     }
-    pauseIfFlushIsSlow();
+    limitUnflushed();
   }
 
   private boolean needsFlush(StoredState stored) {
@@ -224,12 +224,14 @@ public final class PeerSnapshots {
     return Math.max(1, Math.min(maxLogBytes() / 16, context.memory().available() / 6));
   }
 
-  /** Bounds the changes in memory while the store is slower than the commands. */
-  private void pauseIfFlushIsSlow() {
-    context
-        .storedState()
-        .ifPresent(it ->
-            it.setLagging(taking && it.unflushedBytes(applier.machineState()) / 3 > flushBytes()));
+  /** Accounts for the changes in memory, and pauses while the store is slower than the commands. */
+  private void limitUnflushed() {
+    if (context.storedState().isPresent()) {
+      var stored = context.storedState().get();
+      var bytes = stored.unflushedBytes(applier.machineState());
+      state.setUnflushedBytes(bytes);
+      stored.setLagging(taking && bytes / 3 > flushBytes());
+    }
   }
 
   /** Makes the peer take a snapshot that includes the applied entry at {@code index}. */
@@ -429,8 +431,8 @@ public final class PeerSnapshots {
       requester.ifPresent(replyTo -> refuse(replyTo, Reason.FAILED, advice + failed.reason()));
     }
     requester = Optional.empty();
+    limitUnflushed();
     context.memory().finishedFreeing();
-    pauseIfFlushIsSlow();
     if (outcome instanceof Taken && isUrgent()) {
       takeIfDue(); // The version or rules changed while the snapshot was being written.
     }
@@ -629,6 +631,7 @@ public final class PeerSnapshots {
     putInEffect(meta);
     bytesSinceSnapshot = 0;
     bytesBeforeSnapshot = 0;
+    limitUnflushed();
     publishInstalled(meta);
   }
 

@@ -64,6 +64,7 @@ public final class PeerState {
   private TermAndVote termAndVote;
   private long promisedLease;
   private long replyBarrier;
+  private long unflushedBytes;
   private Optional<String> lostSnapshot = Optional.empty();
   private boolean cannotReplay;
 
@@ -447,7 +448,13 @@ public final class PeerState {
     requestFlush.run();
   }
 
+  /** Records the heap that the changes of a {@code DiskStateMachine} hold until a snapshot. */
+  void setUnflushedBytes(long bytes) {
+    unflushedBytes = bytes;
+    updateMemoryAccount();
+  }
+
   void updateMemoryAccount() {
-    memory.setUsedBytes(log.heapBytes() + persistence.heapBytes());
+    memory.setUsedBytes(log.heapBytes() + persistence.heapBytes() + unflushedBytes);
   }
 }

@@ -111,8 +111,13 @@ public final class SnapshotExports {
   }
 
   void onStateReplaced() {
-    newest = Optional.empty();
     isReplaced = isExporting;
+    // A backup reads the newest file, which must not hold a state that a repair has replaced.
+    newest = Optional.empty();
+    if (!keptUntil.isEmpty()) {
+      keptUntil.clear();
+      deleteUnused();
+    }
   }
 
   public boolean isExporting() {

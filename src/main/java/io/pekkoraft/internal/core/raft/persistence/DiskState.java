@@ -12,19 +12,9 @@ import java.util.Set;
  * Persistence) keeps its events in a RocksDB database. An instance serves one peer from the time
  * the peer starts until it stops.
  *
- * <p>A snapshot of such a state machine contains only the state object, and guarantees that the
- * data on disk is at least as recent as that object. A follower therefore cannot install a leader's
- * snapshot while its own data is {@link Behind}. Instead, the follower requests a <em>copy</em> of
- * the data from another node, which is transferred outside of Raft. The leader keeps offering
- * snapshots in the meantime, and the follower installs one of these snapshots once the copy has
- * caught up.
- *
- * <p>The data on disk is always allowed to be more recent than the state object, because the data
- * results from committed entries only. In that case the state machine ignores the changes that are
- * already on disk.
- *
- * <p>The previous two paragraphs describe {@link Copied}. An application's {@code DiskStateMachine}
- * has a {@link StoredState} instead, which travels in a snapshot that the leader exports on demand.
+ * <p>Taking a snapshot makes the data durable instead of writing it. The event store's data is
+ * {@link Copied} between nodes. An application's {@code DiskStateMachine} has a {@link
+ * StoredState}, which the leader exports on demand.
  */
 public interface DiskState {
   /**
@@ -105,7 +95,20 @@ public interface DiskState {
    */
   boolean isLagging();
 
-  /** Data that the state machine writes itself, and that is copied between nodes outside Raft. */
+  /**
+   * Data that the state machine writes itself, and that is copied between nodes outside Raft.
+   *
+   * <p>A snapshot of such a state machine contains only the state object, and guarantees that the
+   * data on disk is at least as recent as that object. A follower therefore cannot install a
+   * leader's snapshot while its own data is {@link Behind}. Instead, the follower requests a
+   * <em>copy</em> of the data from another node, which is transferred outside of Raft. The leader
+   * keeps offering snapshots in the meantime, and the follower installs one of these snapshots once
+   * the copy has caught up.
+   *
+   * <p>The data on disk is always allowed to be more recent than the state object, because the data
+   * results from committed entries only. In that case the state machine ignores the changes that
+   * are already on disk.
+   */
   interface Copied extends DiskState {
     /**
      * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
