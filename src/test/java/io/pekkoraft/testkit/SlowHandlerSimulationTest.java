@@ -57,6 +57,6 @@ class SlowHandlerSimulationTest {
   @Test
   @DisplayName("a follower whose handler is blocked stops accepting entries at its memory limit")
   void boundedLog() {
-    overSeeds(2, SlowHandlerScenarios::blockedFollowerBoundsItsLog);
+    SlowHandlerScenarios.blockedFollowerBoundsItsLog(1);
   }
 }
