@@ -56,7 +56,7 @@ public interface SnapshotFormat<State> {
 
   /**
    * Captures the state for a snapshot. The result is passed to {@link #write} later, on another
-   * thread, while the peer applies further commands. The peer is blocked only during this call.
+   * thread, while the peer applies further commands. Commands wait only during this call.
    *
    * <p>The default implementation returns {@code state} itself, which is correct for an immutable
    * state. For a state that is stored off-heap, return a view of its current content that later

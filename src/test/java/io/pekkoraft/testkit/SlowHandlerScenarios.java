@@ -8,16 +8,18 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Count;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** Simulated scenarios in which handlers are slow. They always run the handler actors. */
+/** Simulated scenarios in which handlers are slow. */
 public final class SlowHandlerScenarios {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private SlowHandlerScenarios() {}
 
+  /** Runs the handler actors even for a mutant. */
   private static void run(long seed, String settings, Consumer<Cluster> scenario) {
     ScopedValue.where(NodeConfig.HANDLERS_IN_PLACE, false)
         .run(() ->
@@ -45,6 +47,32 @@ public final class SlowHandlerScenarios {
     }
     cluster.runFor(Duration.ofSeconds(3));
     return slow;
+  }
+
+  /** Random faults of all kinds, while single commands block random peers for up to 4 s. */
+  public static void chaos(long seed) {
+    var duration = Duration.ofSeconds(20);
+    Simulation.of(Registers::new)
+        .peers(3)
+        .seed(seed)
+        .settings(Chaos.settings(seed))
+        .checkHistory(RegisterOrder::requireLinearizable)
+        .run(cluster -> {
+          for (var second = 1; second < duration.toSeconds() - 5; second++) {
+            cluster.later(Duration.ofSeconds(second), () -> blockOnce(cluster));
+          }
+          Chaos.run(
+              cluster,
+              duration,
+              new Registers.Workload().withSessionClients(2).withGroupClients(1));
+        });
+  }
+
+  private static void blockOnce(Cluster cluster) {
+    var peers = List.copyOf(cluster.peers());
+    var peer = peers.get(cluster.random().nextInt(peers.size()));
+    cluster.slowHandler(peer, Duration.ofMillis(cluster.random().nextInt(200, 4000)));
+    cluster.later(Duration.ofMillis(150), () -> cluster.slowHandler(peer, Duration.ZERO));
   }
 
   public static void blockedForAMinute(long seed) {

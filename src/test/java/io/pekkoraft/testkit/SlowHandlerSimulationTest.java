@@ -31,6 +31,12 @@ class SlowHandlerSimulationTest {
   }
 
   @Test
+  @DisplayName("histories are linearizable under random faults while handlers block")
+  void chaos() {
+    overSeeds(3, SlowHandlerScenarios::chaos);
+  }
+
+  @Test
   @DisplayName("after a crash of the leader, the follower without a backlog is elected")
   void crash() {
     overSeeds(10, SlowHandlerScenarios::crashWithBackloggedFollower);
