@@ -62,6 +62,7 @@ public final class Cluster {
   private final List<SimulatedClient> simulatedClients = new ArrayList<>();
   private final List<GroupClient> groupClients = new ArrayList<>();
   private final List<SimulatedSubscriber<?>> subscribers = new ArrayList<>();
+  private Optional<ClientRoute> clientRoute = Optional.empty();
   private final SplittableRandom random;
   private final SortedSet<PeerId> ids;
 
@@ -386,9 +387,18 @@ public final class Cluster {
 
   /** Starts a separate process that uses the production {@link io.pekkoraft.javadsl.RaftClient}. */
   public SimulatedClient newClient() {
-    var client = new SimulatedClient(PeerId.of("c" + (simulatedClients.size() + 1)), shared);
+    var client = new SimulatedClient(PeerId.of("c" + (simulatedClients.size() + 1)), shared, clientRoute);
     simulatedClients.add(client);
     return client;
+  }
+
+  /** Sets how the clients and subscribers that start from now on reach the peers. */
+  void routeClients(ClientRoute route) {
+    clientRoute = Optional.of(route);
+  }
+
+  SimulatedClient.Shared shared() {
+    return shared;
   }
 
   /** Starts a separate process that uses the production {@link io.pekkoraft.javadsl.RaftGroup}. */
@@ -428,7 +438,7 @@ public final class Cluster {
   private <T> SimulatedSubscriber<T> subscribe(Class<T> type, Keys keys, Optional<LogIndex> after) {
     var name = PeerId.of("s" + (subscribers.size() + 1));
     var subscriber =
-        new SimulatedSubscriber<>(name, shared, () -> List.copyOf(ids), type, keys, after);
+        new SimulatedSubscriber<>(name, shared, () -> List.copyOf(ids), type, keys, after, clientRoute);
     subscribers.add(subscriber);
     return subscriber;
   }

@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import java.util.IdentityHashMap;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
@@ -42,6 +43,7 @@ public final class Network {
   private final int founderCount;
   private final Set<PeerId> isolated = new TreeSet<>();
   private final Map<PeerId, Endpoint> endpoints = new TreeMap<>();
+  private final Map<Node, GroupId> groupIds = new IdentityHashMap<>();
   private final SimulatedReleases releases = new SimulatedReleases();
   private final Set<Link> cutLinks = new TreeSet<>();
   private final Map<Link, Long> extraLatencyNanos = new TreeMap<>();
@@ -365,6 +367,11 @@ public final class Network {
       }
 
       @Override
+      public void setGroupId(GroupId groupId) {
+        groupIds.put(node, groupId);
+      }
+
+      @Override
       public void unregister() {
         if (reference(node) != null) {
           endpoints.remove(node.peer());
@@ -529,5 +536,10 @@ public final class Network {
               world.now(), to, eventHash(from, serialized), () -> "<--- " + from + " " + message);
           endpoint.ref().tell(new PeerEnvelope(group, message));
         });
+  }
+
+  /** Returns the id of the group that the peer of a process has joined. */
+  GroupId groupIdOf(Node node) {
+    return groupIds.getOrDefault(node, GroupId.NONE);
   }
 }

@@ -1,5 +1,9 @@
 package io.pekkoraft.testkit;
 
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
@@ -84,23 +88,43 @@ public final class SimulatedClient {
     }
   }
 
-  SimulatedClient(PeerId name, Shared shared) {
+  SimulatedClient(PeerId name, Shared shared, Optional<ClientRoute> route) {
     this.shared = shared;
     this.node = new Node(shared.world(), name, 1, null);
     this.client =
         shared
             .processes()
-            .boot(
-                node,
-                RaftClientActor.create(
-                    new ClientSetup(
-                        PeerProcesses.GROUP,
-                        shared::peers,
-                        shared.settings(),
-                        transport(),
-                        node::nanoTime,
-                        shared.world().random()),
-                    Duration.ZERO));
+            .boot(node, route.map(this::over).orElseGet(() -> actor(shared::peers, transport())));
+  }
+
+  private Behavior<RaftClientRequest> actor(Supplier<List<PeerId>> peers, PeerTransport transport) {
+    return RaftClientActor.create(
+        new ClientSetup(
+            PeerProcesses.GROUP,
+            peers,
+            shared.settings(),
+            transport,
+            node::nanoTime,
+            shared.world().random()),
+        Duration.ZERO);
+  }
+
+  private Behavior<RaftClientRequest> over(ClientRoute route) {
+    return Behaviors.setup(context -> {
+      var peers = route.connect(node, context.getSystem());
+      return actor(
+          peers::all,
+          new PeerTransport() {
+            @Override
+            public <A> boolean ask(
+                PeerId to,
+                Function<ActorRef<StatusReply<A>>, ClientMessage.Request<A>> request,
+                Duration timeout,
+                Consumer<StatusReply<A>> onReply) {
+              return peers.<A>ask(to, request.andThen(it -> recorded(it)), timeout, onReply);
+            }
+          });
+    });
   }
 
   private PeerTransport transport() {
@@ -129,6 +153,13 @@ public final class SimulatedClient {
     if (peer == null) {
       return;
     }
+    recorded(message);
+    shared.oracles().countRequest();
+    shared.record(to, node.peer() + " asks for " + describe(message));
+    shared.world().runAs(peer, () -> shared.processes().reference(peer).tell(message));
+  }
+
+  private <A> ClientMessage.Request<A> recorded(ClientMessage.Request<A> message) {
     if (message instanceof ClientMessage.ProposeOnce<?> once) {
       var number = once.number();
       // Identify the command by its session and sequence number only. The third field, the lowest
@@ -144,9 +175,7 @@ public final class SimulatedClient {
                   .applied()
                   .sent(number, new Submission(node.peer(), position, once.command())));
     }
-    shared.oracles().countRequest();
-    shared.record(to, node.peer() + " asks for " + describe(message));
-    shared.world().runAs(peer, () -> shared.processes().reference(peer).tell(message));
+    return message;
   }
 
   private <A> void carryReply(PeerId peer, Consumer<StatusReply<A>> onReply, StatusReply<A> reply) {

@@ -68,7 +68,8 @@ public final class SimulatedSubscriber<T> {
       Supplier<List<PeerId>> peers,
       Class<T> type,
       Keys keys,
-      Optional<LogIndex> after) {
+      Optional<LogIndex> after,
+      Optional<ClientRoute> route) {
     this.shared = shared;
     this.oracle = shared.oracles().notifications();
     this.type = type;
@@ -76,23 +77,23 @@ public final class SimulatedSubscriber<T> {
     this.position = after;
     this.node = new Node(shared.world(), name, 1, null);
     var settings = shared.settings();
-    var setup =
-        new ClientSetup(
-            PeerProcesses.GROUP,
-            peers,
-            settings,
-            new Transport(),
-            node::nanoTime,
-            shared.world().random());
+    var random = shared.world().random();
     var start = SubscriptionStart.of(after, Optional.empty(), settings).withKeys(keys);
     var listener = new Listener(oracle.lastPublished());
-    this.actor =
-        shared
-            .processes()
-            .boot(
-                node,
-                staysAlive(
-                    SubscriberActor.create(setup, start, listener, /* isTimeManual= */ false)));
+    Behavior<SubscriberActor.Message> subscriber =
+        Behaviors.setup(context -> {
+          var routed = route.map(it -> it.connect(node, context.getSystem()));
+          var setup =
+              new ClientSetup(
+                  PeerProcesses.GROUP,
+                  routed.isPresent() ? routed.get()::all : peers,
+                  settings,
+                  routed.isPresent() ? routed.get() : new Transport(),
+                  node::nanoTime,
+                  random);
+          return SubscriberActor.create(setup, start, listener, /* isTimeManual= */ false);
+        });
+    this.actor = shared.processes().boot(node, staysAlive(subscriber));
     this.codec = new PekkoCommandCodec(SerializationExtension.get(actor));
     shared.record(name, "subscribes " + after.map(index -> "after " + index).orElse("from now on"));
     resume();

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServedPeers implements ServedGroup {
   private final ActorSystem<?> system;
   private final PeerRegistry registry;
+  private final TcpSettings tcp;
   private final String group;
   private final int maxRequestBytes;
   private final BooleanSupplier isOpen;
@@ -35,6 +36,7 @@ public final class ServedPeers implements ServedGroup {
       ActorSystem<?> system, String group, int maxRequestBytes, BooleanSupplier isOpen) {
     this.system = system;
     this.registry = PeerRegistry.get(system);
+    this.tcp = TcpSettings.of(system.settings().config());
     this.group = group;
     this.maxRequestBytes = maxRequestBytes;
     this.isOpen = isOpen;
@@ -55,7 +57,6 @@ public final class ServedPeers implements ServedGroup {
   @Override
   public GroupView view() {
     var node = RaftNode.get(system);
-    var tcp = TcpSettings.of(system.settings().config());
     var here = new TreeSet<PeerId>();
     var peers = new TreeMap<PeerId, Endpoint>();
     for (var peer : node.peersOf(group)) {

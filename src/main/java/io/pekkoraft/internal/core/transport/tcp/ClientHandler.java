@@ -68,7 +68,9 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
   private void handle(ChannelHandlerContext context, ByteBuf bytes) {
     try {
-      connection.received(bytes.nioBuffer());
+      if (context.channel().isOpen()) { // Otherwise, a flood of short connections would pile up.
+        connection.received(bytes.nioBuffer());
+      }
     } catch (RuntimeException e) {
       onRejected.accept(e);
       connection.closed("The connection has failed.");

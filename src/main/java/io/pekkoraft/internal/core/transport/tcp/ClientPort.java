@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.transport.tcp;
 
+import java.util.concurrent.Executor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -76,7 +77,7 @@ final class ClientPort {
     this.tls = ClientTls.ofNode(config, betweenNodes);
     this.nodesUseTls = betweenNodes.isPresent();
     this.onRejected = onRejected;
-    // A thread starts with its first client.
+    // A thread starts when it is first needed.
     this.threads =
         new DefaultEventExecutorGroup(
             TcpSettings.threads(config),
@@ -205,8 +206,26 @@ final class ClientPort {
     var pipeline = channel.pipeline();
     pipeline.replace(Discard.class, null, new ClientHandler(connection, thread, reject));
     // The engine requires a certificate of the clients' authority, and passes no data on before.
-    handshake.ifPresent(it -> pipeline.addFirst(new SslHandler(it.engine(), thread)));
+    handshake.ifPresent(it -> pipeline.addFirst(new SslHandler(it.engine(), whileOpen(channel, thread))));
     pipeline.fireChannelRead(rest).fireChannelReadComplete();
+  }
+
+  /**
+   * Returns the executor for the computations of a node's TLS handshake. Anyone can cause them, so
+   * they must not run on the event loop, where they would delay heartbeats.
+   */
+  Executor handshakesOf(Channel channel) {
+    return whileOpen(channel, threads.next());
+  }
+
+  /** Skips the work for closed connections, which would otherwise pile up during a flood. */
+  private static Executor whileOpen(Channel channel, Executor thread) {
+    return task ->
+        thread.execute(() -> {
+          if (channel.isOpen()) {
+            task.run();
+          }
+        });
   }
 
   void close() {
