@@ -387,7 +387,8 @@ public final class Cluster {
 
   /** Starts a separate process that uses the production {@link io.pekkoraft.javadsl.RaftClient}. */
   public SimulatedClient newClient() {
-    var client = new SimulatedClient(PeerId.of("c" + (simulatedClients.size() + 1)), shared, clientRoute);
+    var client =
+        new SimulatedClient(PeerId.of("c" + (simulatedClients.size() + 1)), shared, clientRoute);
     simulatedClients.add(client);
     return client;
   }
@@ -438,7 +439,8 @@ public final class Cluster {
   private <T> SimulatedSubscriber<T> subscribe(Class<T> type, Keys keys, Optional<LogIndex> after) {
     var name = PeerId.of("s" + (subscribers.size() + 1));
     var subscriber =
-        new SimulatedSubscriber<>(name, shared, () -> List.copyOf(ids), type, keys, after, clientRoute);
+        new SimulatedSubscriber<>(
+            name, shared, () -> List.copyOf(ids), type, keys, after, clientRoute);
     subscribers.add(subscriber);
     return subscriber;
   }

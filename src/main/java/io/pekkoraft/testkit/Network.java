@@ -1,6 +1,5 @@
 package io.pekkoraft.testkit;
 
-import java.util.IdentityHashMap;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
@@ -11,6 +10,7 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;

@@ -8,6 +8,7 @@ import io.pekkoraft.testkit.HistoryScenarios;
 import io.pekkoraft.testkit.LeaderActorScenarios;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationScenarios;
+import io.pekkoraft.testkit.OutsideClientScenarios;
 import io.pekkoraft.testkit.SlowHandlerScenarios;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerScenarios;
@@ -128,6 +129,15 @@ enum Scenario implements SeededScenario {
   GROUP_AFTER_DELETION(1, new UnitTests("core.raft.identity.GroupFormationTest#afterDeletion")),
   PUBLISHING(1, new UnitTests("core.raft.rules.apply.PublishingTest")),
   SUBSCRIBERS(100, NotificationChaos::run),
+  BROKEN_CONNECTIONS(5, OutsideClientScenarios::brokenConnections),
+  ALL_ADDRESSES_CHANGE(5, OutsideClientScenarios::allAddressesChange),
+  SEED_NEVER_RETURNS(2, OutsideClientScenarios::seedNeverReturns),
+  CLIENT_CONNECTIONS(1, new UnitTests("core.transport.outside.GroupConnectionsTest")),
+  SERVED_WHILE_BUSY(1, new UnitTests("core.transport.outside.ServedConnectionTest#busy")),
+  SERVED_GROUPS(1, new UnitTests("core.transport.outside.ServedConnectionTest#otherGroups")),
+  SERVED_REQUESTS(1, new UnitTests("core.transport.outside.ServedConnectionTest#adminRequests")),
+  SERVED_CLASSES(1, new UnitTests("core.transport.outside.ServedConnectionTest#deserialization")),
+  UNREAD_REPLIES(1, new UnitTests("core.transport.outside.ServedConnectionTest#neverReads")),
   WATCHERS(40, WatchChaos::run),
   WATCHED_KEYS(1, WatchScenarios::selection),
   IDLE_WATCHERS(1, WatchScenarios::thousandIdleWatchers),

@@ -31,7 +31,8 @@ import org.apache.pekko.serialization.SerializationExtension;
 
 /**
  * Connects the clients and subscribers of a simulation as outside clients. Both ends run the
- * production code; only the sockets are simulated, as streams of bytes that arrive in random pieces.
+ * production code; only the sockets are simulated, as streams of bytes that arrive in random
+ * pieces.
  */
 final class SimulatedPorts {
   private static final int MAX_FRAME_BYTES = 1 << 24;
@@ -41,7 +42,7 @@ final class SimulatedPorts {
   private final SimulatedClient.Shared shared;
   private final SplittableRandom random;
   private final long memoryBytes;
-  private final Map<Node, ClientService> services = new IdentityHashMap<>();
+  private final IdentityHashMap<Node, ClientService> services = new IdentityHashMap<>();
   private final Map<PeerId, Integer> ports = new TreeMap<>();
   private final List<End> ends = new ArrayList<>();
 

@@ -49,6 +49,16 @@ class MakeCertificatesTest {
   }
 
   @Test
+  @DisplayName("an outside client's certificate is signed by a second authority")
+  void outsideClient() throws Exception {
+    Certificates.in(directory, "--outside-client", "app");
+    var client = certificate(directory.resolve("app.crt"));
+    client.verify(certificate(directory.resolve("clients-ca.crt")).getPublicKey());
+    assertThat(client.getIssuerX500Principal())
+        .isNotEqualTo(certificate(directory.resolve("ca.crt")).getSubjectX500Principal());
+  }
+
+  @Test
   @DisplayName("only the owner can read the keys")
   void permissions() throws IOException {
     Certificates.in(directory, "--node", "n1=127.0.0.1");
@@ -93,6 +103,7 @@ class MakeCertificatesTest {
         "--node pekko-raft=127.0.0.1",
         "--client pekko-raft",
         "--client client-x",
+        "--outside-client clients-ca",
         "--days 0 --client x",
         "--nod n1=127.0.0.1",
         "--client x --client x",

@@ -29,6 +29,7 @@ enum RandomSimulation {
   WATCHES(2, WatchChaos::run),
   /** A plain group whose state is on disk. */
   DISK_STATE(2, DiskStateScenarios::randomFaults),
+  OUTSIDE_CLIENTS(2, OutsideClientScenarios::chaos),
   WAL(1, JournalCrashTest::chaos),
   STORE(1, StoreScenarios::chaos),
   FENCING(1, FencingScenarios::chaos),

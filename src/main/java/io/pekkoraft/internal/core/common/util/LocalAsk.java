@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class LocalAsk implements Extension {
   private static final ExtensionKey<LocalAsk> ID = new ExtensionKey<>(LocalAsk::new);
 
+  private static final Object DELIVERED = new Object();
+
   private final ActorSystem<?> system;
   private final AtomicLong lastNumber = new AtomicLong();
 
@@ -312,10 +314,12 @@ public final class LocalAsk implements Extension {
         // submits requests that were already submitted, for example by end().
         return;
       }
-      if (outcome.get() instanceof Failure failure) {
+      // A batch of requests keeps each replyTo reachable, and must not keep all their results too.
+      var result = outcome.getAndSet(DELIVERED);
+      if (result instanceof Failure failure) {
         callback.accept(null, failure.cause());
       } else {
-        callback.accept((R) outcome.get(), null);
+        callback.accept((R) result, null);
       }
     }
 

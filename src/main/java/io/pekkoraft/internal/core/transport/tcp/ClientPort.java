@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.core.transport.tcp;
 
-import java.util.concurrent.Executor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -206,7 +206,8 @@ final class ClientPort {
     var pipeline = channel.pipeline();
     pipeline.replace(Discard.class, null, new ClientHandler(connection, thread, reject));
     // The engine requires a certificate of the clients' authority, and passes no data on before.
-    handshake.ifPresent(it -> pipeline.addFirst(new SslHandler(it.engine(), whileOpen(channel, thread))));
+    handshake.ifPresent(
+        it -> pipeline.addFirst(new SslHandler(it.engine(), whileOpen(channel, thread))));
     pipeline.fireChannelRead(rest).fireChannelReadComplete();
   }
 

@@ -14,6 +14,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.pekkoraft.internal.core.transport.tls.NodeTls;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * A Netty handler that drops the inbound data of a TLS connection until the application's {@code
@@ -40,7 +41,11 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
    *     fails if the handshake or the verification fails, or if the connection is closed first
    */
   static CompletableFuture<Void> addTo(Channel channel, NodeTls.Handshake tls) {
-    var sslHandler = new SslHandler(tls.engine());
+    return addTo(channel, tls, new SslHandler(tls.engine()));
+  }
+
+  private static CompletableFuture<Void> addTo(
+      Channel channel, NodeTls.Handshake tls, SslHandler sslHandler) {
     var check = new SessionCheckHandler(tls);
     // The SslHandler starts the handshake as soon as it is added, so the check must already be in
     // place. In the resulting pipeline, inbound data passes the SslHandler and then the check.
@@ -78,9 +83,14 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   /**
    * Adds TLS and the session check like {@link #addTo}, using the TLS engine that the {@link
    * #acceptor} has created for this inbound channel.
+   *
+   * @param handshakes runs the computations of the handshake
    */
-  static CompletableFuture<Void> addToAccepted(Channel channel) {
-    return channel.attr(PREPARED).get().thenCompose(tls -> addTo(channel, tls));
+  static CompletableFuture<Void> addToAccepted(Channel channel, Executor handshakes) {
+    return channel
+        .attr(PREPARED)
+        .get()
+        .thenCompose(tls -> addTo(channel, tls, new SslHandler(tls.engine(), handshakes)));
   }
 
   @Override

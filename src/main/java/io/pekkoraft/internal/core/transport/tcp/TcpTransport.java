@@ -226,7 +226,8 @@ public final class TcpTransport implements NodeTransport {
         new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
         connection);
     if (tls.isPresent()) {
-      SessionCheckHandler.addToAccepted(pipeline.channel())
+      SessionCheckHandler.addToAccepted(
+              pipeline.channel(), clientPort.handshakesOf(pipeline.channel()))
           .exceptionally(
               failure -> rejectInbound(pipeline.channel(), ExceptionCauses.unwrapped(failure)));
     }

@@ -30,7 +30,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Tests an outside client against scripted nodes. The peer {@code a} runs on the host {@code a}. */
+/**
+ * Tests an outside client against scripted nodes. The peer {@code a} runs on the host {@code a}.
+ */
 class GroupConnectionsTest {
   private final ActorTestKit kit = ActorTestKit.create();
   private final Serialization serialization = SerializationExtension.get(kit.system());
@@ -111,7 +113,8 @@ class GroupConnectionsTest {
   }
 
   @Test
-  @DisplayName("a seed may be a forwarded port, whose node has an address that the client can't use")
+  @DisplayName(
+      "a seed may be a forwarded port, whose node has an address that the client can't use")
   void forwardedPort() {
     send("seed", view(7, "a", "a", "b"));
 
@@ -197,8 +200,7 @@ class GroupConnectionsTest {
             ClientFrames.refused("no"),
             ClientFrames.busy(1, true),
             ClientFrames.reply(1, Bytes.wrap("\nsession-id\3".getBytes(US_ASCII))),
-            ClientFrames.result(
-                1, LogIndex.of(1), RawFrames.payload(18, "", new byte[8])));
+            ClientFrames.result(1, LogIndex.of(1), RawFrames.payload(18, "", new byte[8])));
     for (var seed = 1; seed <= 3000; seed++) {
       var random = new SplittableRandom(seed);
       var link = new NodeLink(new Endpoint("a", 1), "sum", serialization, 1 << 20, () -> {});

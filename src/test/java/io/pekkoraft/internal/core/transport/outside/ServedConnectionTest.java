@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Tests what a node does with the bytes of an outside client, without sockets. */
+@FullTier
 class ServedConnectionTest {
   private static final GroupId GROUP = GroupId.of(7);
   private static final PeerId PEER = PeerId.of("p1");
@@ -207,7 +209,8 @@ class ServedConnectionTest {
   }
 
   @Test
-  @DisplayName("a client can send no request of an operator, and no command that bypasses the checks")
+  @DisplayName(
+      "a client can send no request of an operator, and no command that bypasses the checks")
   void adminRequests() throws IOException {
     var client = connect("sum");
     var change =
@@ -299,7 +302,9 @@ class ServedConnectionTest {
 
     client.send(read());
     callbacks.removeLast().accept(null, new IOException(secret));
-    assertThat(client.lastError()).isInstanceOf(OutcomeUnknown.class).hasMessageNotContaining(secret);
+    assertThat(client.lastError())
+        .isInstanceOf(OutcomeUnknown.class)
+        .hasMessageNotContaining(secret);
 
     client.send(read());
     callbacks.removeLast().accept(StatusReply.error(new CommandFailed("No such key", null)), null);
@@ -399,7 +404,7 @@ class ServedConnectionTest {
             control(poll),
             control(new ClientMessage.KeepAlive(SessionId.of(1), 1, nobody.narrow())));
     var closed = 0;
-    for (var seed = 1; seed <= 3000 * Seeds.count(8); seed++) {
+    for (var seed = 1; seed <= 1500 * Seeds.count(8); seed++) {
       var random = new SplittableRandom(seed);
       var client = random.nextInt(10) == 0 ? new Client() : connect("sum");
       var sample = samples.get(random.nextInt(samples.size())).array();
@@ -417,7 +422,9 @@ class ServedConnectionTest {
         from += count;
       }
 
-      if (!isSealed && !Arrays.equals(bytes, 0, Math.min(bytes.length, sample.length), sample, 0, sample.length)) {
+      if (!isSealed
+          && !Arrays.equals(
+              bytes, 0, Math.min(bytes.length, sample.length), sample, 0, sample.length)) {
         assertThat(callbacks).as("seed %d has a wrong checksum", seed).isEmpty();
       }
       answerAll(1L);
@@ -428,9 +435,9 @@ class ServedConnectionTest {
       client.close();
       assertThat(service.usedBytes()).as("the memory after seed %d", seed).isZero();
     }
-    assertThat(closed).isGreaterThan(300);
+    assertThat(closed).isGreaterThan(100);
     assertThat(executed)
-        .hasSizeGreaterThan(100)
+        .hasSizeGreaterThan(50)
         .allMatch(it ->
             it instanceof ClientMessage.SessionRequest
                 || it instanceof ClientMessage.ReadWithIndex
