@@ -69,6 +69,7 @@ nav:
           - Run an actor on the leader: docs/raft/leader-actor.md
           - Run it on the cluster: docs/raft/on-the-cluster.md
           - Retry commands safely: docs/raft/clients-and-sessions.md
+          - Connect from another process: docs/raft/outside-clients.md
           - Use locks and leases: docs/raft/locks.md
           - Add and remove peers: docs/raft/membership.md
           - Store log and snapshots: docs/raft/snapshots-and-storage.md

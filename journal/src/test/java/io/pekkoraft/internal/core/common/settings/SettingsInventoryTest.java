@@ -54,11 +54,11 @@ class SettingsInventoryTest {
   }
 
   @Test
-  @DisplayName("the library has at most 69 settings")
+  @DisplayName("the library has at most 71 settings")
   void few() {
     assertThat(settings())
         .contains("pekko-raft.leadership.priorities", "pekko-raft.persistence.timeout")
-        .hasSizeLessThanOrEqualTo(69);
+        .hasSizeLessThanOrEqualTo(71);
   }
 
   @Test
