@@ -226,7 +226,8 @@ public final class Cluster {
 
   /**
    * Makes the state machine of a peer take {@code duration} of virtual time to apply each command
-   * from now on. By default, applying a command takes no time.
+   * from now on. The peer itself keeps answering meanwhile. By default, applying a command takes no
+   * time.
    */
   public void slowHandler(PeerId id, Duration duration) {
     processes.slowHandler(network.requirePeer(id), duration);

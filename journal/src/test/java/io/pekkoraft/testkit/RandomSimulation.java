@@ -22,6 +22,8 @@ enum RandomSimulation {
   TIMERS(2, TimerChaos::run),
   /** A plain group whose states differ, and its repair. */
   DIVERGENCE(1, DivergenceScenarios::chaos),
+  /** A plain group whose handlers block for seconds. */
+  SLOW_HANDLERS(1, SlowHandlerScenarios::chaos),
   LOCKS(2, LockChaos::run),
   /** A plain group with subscribers and a leader's actor. */
   NOTIFICATIONS(2, NotificationChaos::run),
