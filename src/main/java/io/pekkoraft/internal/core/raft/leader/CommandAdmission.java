@@ -112,7 +112,7 @@ public final class CommandAdmission {
       if (!reserve.tryTake(size, snapshots.reserveBytes(), context.nanoTime())) {
         throw new Overloaded(
             full.getMessage()
-                + " If the state is too large, pause the writers and send a small command that"
+                + ". If the state is too large, pause the writers and send a small command that"
                 + " deletes much data. A reserve admits such commands.");
       }
     }
