@@ -2,6 +2,7 @@ package io.pekkoraft.mutants;
 
 import io.pekkoraft.lock.LockChaos;
 import io.pekkoraft.lock.LockScenarios;
+import io.pekkoraft.testkit.DiskStateScenarios;
 import io.pekkoraft.testkit.DivergenceScenarios;
 import io.pekkoraft.testkit.GrowthScenarios;
 import io.pekkoraft.testkit.HistoryScenarios;
@@ -138,6 +139,11 @@ enum Scenario implements SeededScenario {
   SERVED_REQUESTS(1, new UnitTests("core.transport.outside.ServedConnectionTest#adminRequests")),
   SERVED_CLASSES(1, new UnitTests("core.transport.outside.ServedConnectionTest#deserialization")),
   UNREAD_REPLIES(1, new UnitTests("core.transport.outside.ServedConnectionTest#neverReads")),
+  DISK_MAP(1, new UnitTests("core.common.disk.LayeredMapTest#model")),
+  DISK_STATE_GROWTH(3, DiskStateScenarios::growthAndRestart),
+  STORE_AHEAD(8, DiskStateScenarios::storeAheadOfSnapshot),
+  LOST_STORE(2, DiskStateScenarios::lostStore),
+  FOLLOWER_NEEDS_EXPORT(2, DiskStateScenarios::laggingFollower),
   WATCHERS(40, WatchChaos::run),
   WATCHED_KEYS(1, WatchScenarios::selection),
   IDLE_WATCHERS(1, WatchScenarios::thousandIdleWatchers),
