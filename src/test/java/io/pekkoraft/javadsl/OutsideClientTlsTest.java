@@ -142,6 +142,19 @@ class OutsideClientTlsTest {
   }
 
   @Test
+  @DisplayName("a node refuses an authority for clients whose certificates the nodes would trust")
+  void sharedAuthority() throws Exception {
+    certificates.openssl(
+        "req -x509 -new -key clients-ca.key -subj /CN=below -CA ca.crt -CAkey ca.key -out sub.crt");
+    for (var file : List.of("ca.crt", "sub.crt")) {
+      var authority = clientAuthority().replace("clients-ca.crt", file);
+      assertThatThrownBy(() -> startNode(certificates.settings("n1") + authority))
+          .hasMessageContaining("could act as a node or an operator");
+      nodes.stop("n1");
+    }
+  }
+
+  @Test
   @DisplayName("both authorities and all certificates are replaced without a restart")
   void rotation() throws Exception {
     var old = Files.createDirectory(directory.resolve("old"));

@@ -44,6 +44,12 @@ public final class ClientTls {
             own.files().certificate(),
             own.files().privateKey(),
             TlsSettings.readableFile(section, AUTHORITY));
+    if (own.files().trusts(files.authority())) {
+      throw new IllegalArgumentException(
+          "pekko-raft.tls.client-authority names an authority that pekko-raft.tls.authority trusts"
+              + " too, so a client could act as a node or an operator. Give the clients an"
+              + " authority of their own. See docs/operations/security.md.");
+    }
     var contexts = TlsContexts.of(new TlsSettings(files, false, true, own.reloadInterval()));
     return Optional.of(() -> new NodeTls.Handshake(contexts.serverEngine(), _ -> Option.empty()));
   }
