@@ -16,6 +16,7 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
@@ -90,6 +91,10 @@ class ChangedAddressTest {
         .hasMessageContaining("has no peer n9");
 
     stop(N3);
+    for (var taken : List.of(N1, N2)) {
+      assertThatThrownBy(() -> await(admin.changeAddress(N3, old.get(taken))))
+          .hasMessageContaining("Peer " + taken + " runs on");
+    }
     stop(N2);
     assertThat(await(admin.changeAddress(N3, address))).containsExactly(N1);
     spawn(N2, old);

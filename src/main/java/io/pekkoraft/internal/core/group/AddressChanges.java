@@ -91,16 +91,35 @@ public final class AddressChanges {
           ChangeRefused.Reason.NO_SUCH_PEER,
           "This is the node of " + peer + ". Send the request to the node of another peer.");
     }
+    // With a copied disk, two processes could act as the peer, each towards some members.
+    CompletionStage<?> checks =
+        current.get().equals(address)
+            ? CompletableFuture.completedStage(peer)
+            : requireStopped(
+                peers,
+                peer,
+                timeout,
+                "Peer " + peer + " still runs on " + current.get() + ". Stop it first.");
+    for (var other : node.peersOf(group)) {
+      if (!other.equals(peer) && node.nodeOf(group, other).equals(Optional.of(address))) {
+        var taken = "Peer " + other + " runs on " + address + ". Check the address.";
+        checks = checks.thenCompose(_ -> requireStopped(peers, other, timeout, taken));
+      }
+    }
+    return checks
+        .thenCompose(_ -> node.addressExchange().change(group, peer, address, timeout))
+        .whenCompleteAsync((_, _) -> {}, RaftDispatchers.clients(peers.system()));
+  }
+
+  private static CompletionStage<Void> requireStopped(
+      GroupPeers peers, PeerId peer, Duration timeout, String otherwise) {
     return peers
         .status(peer, timeout)
-        .thenCompose(status ->
-            // With a copied disk, two processes could act as the peer, each towards some members.
-            status.isPresent() && !current.get().equals(address)
-                ? refused(
-                    ChangeRefused.Reason.NOT_READY,
-                    "Peer " + peer + " still runs on " + current.get() + ". Stop it first.")
-                : node.addressExchange().change(group, peer, address, timeout))
-        .whenCompleteAsync((_, _) -> {}, RaftDispatchers.clients(peers.system()));
+        .thenAccept(status -> {
+          if (status.isPresent()) {
+            throw new ChangeRefused(ChangeRefused.Reason.NOT_READY, otherwise);
+          }
+        });
   }
 
   private static CompletionStage<SortedSet<PeerId>> refused(
