@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.KeyedMachine;
 import io.pekkoraft.KeyedMachine.Changed;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AutoClose;
@@ -57,6 +59,8 @@ class OutsideClientTest {
 
   record Unbound() implements Query<Long> {}
 
+  record Notify(ActorRef<String> listener) implements Command<Long>, CborSerializable {}
+
   @BeforeEach
   void start() {
     nodes = new OnePortNodes(directory, "");
@@ -73,6 +77,17 @@ class OutsideClientTest {
           id, RaftGroup.spawn(system, name, id, addresses, machine, RaftSettings.create(system)));
     });
     return groups;
+  }
+
+  @Test
+  @DisplayName("a command with an ActorRef is refused, and the error names the cause")
+  void actorRef() {
+    var addresses = OnePortNodes.freeAddresses("n1");
+    spawn("sum", addresses, SumMachine::new);
+    var client = RaftClient.connect(outside, "sum", seed(addresses.get(N1)));
+
+    assertThatThrownBy(() -> await(client.propose(new Notify(outside.ignoreRef()))))
+        .hasMessageContaining("An outside client cannot send or receive an ActorRef");
   }
 
   @Test

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
+import com.typesafe.config.Config;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -25,6 +26,19 @@ public final class NoActorRefs extends SimpleModule {
     super(NoActorRefs.class.getName());
     reject(org.apache.pekko.actor.ActorRef.class);
     reject(org.apache.pekko.actor.typed.ActorRef.class);
+  }
+
+  /** Returns true if the configuration is that of a node without remoting. */
+  public static boolean appliesTo(Config config) {
+    return !config.getString("pekko-raft.node.tcp.port").isEmpty()
+        && config.getString("pekko.actor.provider").equals("local");
+  }
+
+  /** Rejects the references in a value whose serializer does not have this module. */
+  public static void requireNoneIn(Object value) {
+    if (ActorRefSearch.findsIn(value)) {
+      throw new IllegalArgumentException(REASON);
+    }
   }
 
   private <T> void reject(Class<T> type) {

@@ -121,9 +121,7 @@ public final class CborValueSerializer extends JacksonSerializer {
         originalMapperOf(system),
         it -> {
           var mapper = keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system);
-          var config = system.settings().config();
-          return !config.getString("pekko-raft.node.tcp.port").isEmpty()
-                  && config.getString("pekko.actor.provider").equals("local")
+          return NoActorRefs.appliesTo(system.settings().config())
               ? mapper.registerModule(new NoActorRefs())
               : mapper;
         });

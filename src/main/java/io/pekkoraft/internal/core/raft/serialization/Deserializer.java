@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.jackson.NoActorRefs;
 import io.pekkoraft.internal.core.common.jackson.RenamedFields;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
@@ -39,6 +40,7 @@ public final class Deserializer implements Extension {
   private final Serialization serialization;
   private final CborValueSerializer valueSerializer;
   private final DeclaredResults declaredResults;
+  private final boolean lacksRemoting;
   private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
   /**
@@ -54,6 +56,14 @@ public final class Deserializer implements Extension {
     this.serialization = SerializationExtension.get(system);
     this.valueSerializer = CborValueSerializer.of(serialization);
     this.declaredResults = new DeclaredResults(serialization);
+    this.lacksRemoting = NoActorRefs.appliesTo(system.settings().config());
+  }
+
+  /** Rejects a value with an {@code ActorRef} that other nodes would read as dead letters. */
+  void requireUsableRefs(Object value) {
+    if (lacksRemoting) {
+      NoActorRefs.requireNoneIn(value);
+    }
   }
 
   DeclaredResults declaredResults() {

@@ -264,6 +264,9 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (isRelease030 && serializer instanceof CborValueSerializer current) {
       serializer = current.predecessor(serialization);
     }
+    if (!(serializer instanceof CborValueSerializer || serializer instanceof ManifestSerializer)) {
+      deserializer.requireUsableRefs(value);
+    }
     var manifestText = Serializers.manifestFor(serializer, value);
     var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
     if (manifest.length > MAX_MANIFEST_BYTES) {

@@ -11,10 +11,21 @@ final class ByteBudget {
   static final int ALLOWANCE = 4096;
 
   private final long limit;
+  private final long ceiling;
   private final AtomicLong total = new AtomicLong();
 
   ByteBudget(long limit) {
     this.limit = limit;
+    this.ceiling = Long.MAX_VALUE;
+  }
+
+  /**
+   * Creates a budget for items that can outlive their connection. The allowances end at a ceiling,
+   * because a client could otherwise collect a new allowance with each reconnection.
+   */
+  ByteBudget(long limit, int maxConnections) {
+    this.limit = limit;
+    this.ceiling = 2 * limit + (long) maxConnections * ALLOWANCE;
   }
 
   long used() {
@@ -32,7 +43,8 @@ final class ByteBudget {
     /** The last item that fits may exceed the limits, so that an item of any size can pass. */
     boolean hasRoomFor(int bytes) {
       var used = own.get();
-      return used + bytes <= ALLOWANCE || (used < limit / 4 && total.get() < limit);
+      return (used + bytes <= ALLOWANCE && total.get() < ceiling)
+          || (used < limit / 4 && total.get() < limit);
     }
 
     boolean tryAcquire(int bytes) {

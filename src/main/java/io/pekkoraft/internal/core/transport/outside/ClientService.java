@@ -40,7 +40,7 @@ public final class ClientService {
     this.payloads = new RequestPayloads(serialization);
     var sixteenth = limits.memoryBytes() / 16;
     this.incompleteFrames = new ByteBudget(3 * sixteenth);
-    this.requests = new ByteBudget(6 * sixteenth);
+    this.requests = new ByteBudget(6 * sixteenth, limits.maxClients());
     this.replies = new ByteBudget(6 * sixteenth);
     this.notices = new ByteBudget(sixteenth);
   }

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.internal.core.common.jackson.ActorRefSearch;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
@@ -151,7 +152,10 @@ final class NodeLink implements Wire.Receiver {
     var index = LogIndex.of(in.getLong());
     try {
       var result = decoder.decodeResult(Bytes.wrap(ClientFrames.readRest(in)));
-      return StatusReply.success(new IndexedResult<>(result, index));
+      return ActorRefSearch.findsIn(result)
+          ? StatusReply.error(
+              new ResultLost("The request was executed. " + RequestPayloads.NO_ACTOR_REFS))
+          : StatusReply.success(new IndexedResult<>(result, index));
     } catch (ApplicationFailure e) {
       return StatusReply.error(
           new ResultLost(

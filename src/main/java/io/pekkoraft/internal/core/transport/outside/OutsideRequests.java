@@ -7,6 +7,7 @@ import io.pekkoraft.RaftException.SessionExpired;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.jackson.ActorRefSearch;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.transport.outside.ClientFrames.Header;
@@ -126,6 +127,11 @@ public final class OutsideRequests {
   }
 
   private Bytes encode(Object value, int maxBytes) {
+    if (ActorRefSearch.findsIn(value)) {
+      throw new CommandRefused(
+          CommandRefused.Reason.NOT_SERIALIZABLE,
+          RequestPayloads.NO_ACTOR_REFS + " Use the request's result or a notification instead.");
+    }
     try {
       return requireFits(payloads.encode(value), maxBytes);
     } catch (ApplicationFailure e) {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.transport.outside;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.pekkoraft.internal.core.common.jackson.ActorRefSearch;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * nothing about the memory that it needs.
  */
 final class RequestPayloads {
+  /** A reference would let a client make a handler send messages to any actor or host. */
+  static final String NO_ACTOR_REFS = "An outside client cannot send or receive an ActorRef.";
+
   private static final String PROTOBUF = "org.apache.pekko.remote.serialization.ProtobufSerializer";
   private static final String MIGRATIONS = "pekko.serialization.jackson.migrations";
 
@@ -73,7 +77,11 @@ final class RequestPayloads {
     if (isCompressed(serializer, in)) {
       throw new IllegalArgumentException("An outside client may not send compressed data.");
     }
-    return kind.cast(codec.decodeRequest(Bytes.wrap(payload)));
+    var request = kind.cast(codec.decodeRequest(Bytes.wrap(payload)));
+    if (ActorRefSearch.findsIn(request)) {
+      throw new IllegalArgumentException(NO_ACTOR_REFS);
+    }
+    return request;
   }
 
   private Serializer serializerOf(int id) {

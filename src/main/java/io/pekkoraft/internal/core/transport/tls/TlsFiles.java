@@ -97,13 +97,16 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
         .orElseThrow();
   }
 
-  /** Returns true if an authority in {@code other} is one of these authorities, or signed by one. */
+  /**
+   * Returns true if an authority in {@code other} is one of these authorities, or signed by one.
+   */
   boolean trusts(Path other) {
     var trusted = PemFile.read(authority).certificates();
     return PemFile.read(other).certificates().stream()
         .anyMatch(each ->
             trusted.stream()
-                .anyMatch(it -> it.getPublicKey().equals(each.getPublicKey()) || hasSigned(it, each)));
+                .anyMatch(
+                    it -> it.getPublicKey().equals(each.getPublicKey()) || hasSigned(it, each)));
   }
 
   private static boolean hasSigned(X509Certificate issuer, X509Certificate subject) {

@@ -90,6 +90,8 @@ class ServedConnectionTest {
   /** Pekko compresses large values of {@code jackson-json}. */
   record Text(String text) implements Command<Long> {}
 
+  record Notify(List<ActorRef<Object>> listeners) implements Command<Long>, CborSerializable {}
+
   @AfterEach
   void stop() {
     kit.shutdownTestKit();
@@ -206,6 +208,29 @@ class ServedConnectionTest {
     var reply = StatusReply.success(new IndexedResult<>(result, LogIndex.of(1)));
     callbacks.forEach(callback -> callback.accept(reply, null));
     callbacks.clear();
+  }
+
+  @Test
+  @DisplayName("a client cannot name an actor, to which a handler would then send messages")
+  void actorRefs() throws IOException {
+    var command = new Notify(List.of(kit.createTestProbe().ref()));
+
+    var client = connect("sum").send(propose(codec.encodeRequest(command)));
+
+    assertThat(executed).isEmpty();
+    assertThat(client.lastError()).hasMessageContaining("had no effect");
+  }
+
+  @Test
+  @DisplayName("the unanswered requests of closed connections do not add up without limit")
+  void reconnections() {
+    for (var i = 0; i < 2000; i++) {
+      connect("sum").send(read()).send(read()).close();
+    }
+    assertThat(service.usedBytes()).isLessThan(MEMORY_BYTES);
+
+    answerAll(1L);
+    assertThat(service.usedBytes()).isZero();
   }
 
   @Test
