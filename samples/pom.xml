@@ -34,7 +34,7 @@
       <version>${pekko-raft.version}</version>
     </dependency>
     <dependency>
-      <!-- The journal's storage engine. The package scheduler does not need it. -->
+      <!-- The storage engine of the journal and the metadata service. The package scheduler does not need it. -->
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
       <version>11.14.0</version>

@@ -1,10 +1,11 @@
-package io.pekkoraft.guide;
+package metadata;
 
 import io.pekkoraft.DiskStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Options;
@@ -14,6 +15,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
+/** A {@link DiskStore} on RocksDB. It suits any state machine, so you can copy it unchanged. */
 public final class RocksStore implements DiskStore {
   static {
     RocksDB.loadLibrary();
@@ -37,7 +39,7 @@ public final class RocksStore implements DiskStore {
     var options = new ReadOptions().setSnapshot(snapshot);
     return new View() {
       @Override
-      public byte[] get(byte[] key) throws RocksDBException {
+      public byte @Nullable [] get(byte[] key) throws RocksDBException {
         return db.get(options, key);
       }
 
@@ -61,7 +63,7 @@ public final class RocksStore implements DiskStore {
   }
 
   @Override
-  public void write(List<Map.Entry<byte[], byte[]>> changes) throws RocksDBException {
+  public void write(List<Map.Entry<byte[], byte @Nullable []>> changes) throws RocksDBException {
     try (var batch = new WriteBatch();
         var options = new WriteOptions()) {
       for (var change : changes) {

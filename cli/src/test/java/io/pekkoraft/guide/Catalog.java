@@ -12,6 +12,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import java.nio.file.Path;
 import java.util.List;
+import metadata.RocksStore;
 
 public final class Catalog extends DiskStateMachine {
   /** Replies whether the key is new. */
