@@ -112,13 +112,12 @@ class MetadataTest {
     var lease = kit.run(new Grant(TEN_SECONDS)).result();
     assertThat(run(puts("k", lease)).status()).isEqualTo(Status.APPLIED);
     Map.of(lease, Status.LEASE_FULL, lease + 1, Status.NO_SUCH_LEASE)
-        .forEach(
-            (id, status) -> {
-              var effect = kit.run(transaction(new Put("a", VALUE, NO_LEASE), new Put("b", VALUE, id)));
-              assertThat(effect.result().status()).isEqualTo(status);
-              assertThat(effect.published()).isEmpty();
-              assertThat(kit.query(new Get("a"))).isEmpty();
-            });
+        .forEach((id, status) -> {
+          var effect = kit.run(transaction(new Put("a", VALUE, NO_LEASE), new Put("b", VALUE, id)));
+          assertThat(effect.result().status()).isEqualTo(status);
+          assertThat(effect.published()).isEmpty();
+          assertThat(kit.query(new Get("a"))).isEmpty();
+        });
     assertThat(kit.run(new Revoke(lease)).published()).hasSize(MAX_KEYS);
     assertThat(kit.state().size()).isZero();
     assertThat(kit.timers()).isEmpty();
@@ -153,29 +152,30 @@ class MetadataTest {
   @Test
   @DisplayName("a listing has a key exactly once while it moves between the first and last page")
   void consistentPaging() throws Exception {
-      var system = actors.system();
-      var client =
-          RaftClient.start(RaftGroup.spawn(system, "metadata", PeerId.setOf("a"), Metadata::new));
-      await(client.propose(puts("/m", NO_LEASE)));
-      await(client.propose(puts("/n", NO_LEASE)));
-      await(client.propose(transaction(new Put("/a", VALUE, NO_LEASE), new Put("0", VALUE, NO_LEASE))));
-      var moves =
-          List.of(
-              transaction(new Delete("/a"), new Put("/z", VALUE, NO_LEASE)),
-              transaction(new Delete("/z"), new Put("/a", VALUE, NO_LEASE)));
-      var mover =
-          Source.cycle(moves::iterator)
-              .viaMat(KillSwitches.single(), Keep.right())
-              .mapAsync(1, client::propose)
-              .toMat(Sink.ignore(), Keep.both())
-              .run(system);
-      for (var round = 0; round < 30; round++) {
-        var listing = Listing.read(system, client, "/");
-        assertThat(listing.entries().size()).isEqualTo(2 * MAX_KEYS + 1);
-        assertThat(listing.entries().values())
-            .allMatch(entry -> entry.revision() <= listing.revision().value());
-      }
-      mover.first().shutdown();
-      await(mover.second());
+    var system = actors.system();
+    var client =
+        RaftClient.start(RaftGroup.spawn(system, "metadata", PeerId.setOf("a"), Metadata::new));
+    await(client.propose(puts("/m", NO_LEASE)));
+    await(client.propose(puts("/n", NO_LEASE)));
+    await(
+        client.propose(transaction(new Put("/a", VALUE, NO_LEASE), new Put("0", VALUE, NO_LEASE))));
+    var moves =
+        List.of(
+            transaction(new Delete("/a"), new Put("/z", VALUE, NO_LEASE)),
+            transaction(new Delete("/z"), new Put("/a", VALUE, NO_LEASE)));
+    var mover =
+        Source.cycle(moves::iterator)
+            .viaMat(KillSwitches.single(), Keep.right())
+            .mapAsync(1, client::propose)
+            .toMat(Sink.ignore(), Keep.both())
+            .run(system);
+    for (var round = 0; round < 30; round++) {
+      var listing = Listing.read(system, client, "/");
+      assertThat(listing.entries().size()).isEqualTo(2 * MAX_KEYS + 1);
+      assertThat(listing.entries().values())
+          .allMatch(entry -> entry.revision() <= listing.revision().value());
+    }
+    mover.first().shutdown();
+    await(mover.second());
   }
 }

@@ -31,6 +31,7 @@ import picocli.CommandLine.Option;
 final class LargeState implements Callable<Integer> {
   private static final double GOAL_AGAINST_SMALL = 0.6;
   private static final double GOAL_AGAINST_ETCD = 5;
+  private static final double GOAL_OF_METADATA = 4;
   private static final Duration SETTLE = Duration.ofMillis(200);
 
   @Option(names = "--large", defaultValue = "1000000", description = "Entries of the large state")
@@ -54,6 +55,11 @@ final class LargeState implements Callable<Integer> {
   @Option(names = "--heap", defaultValue = "2g", description = "Heap of each JVM, as in -Xmx")
   private String heap;
 
+  @Option(
+      names = "--metadata",
+      description = "Compares puts of the sample metadata service, from a client process, with etcd")
+  private boolean metadata;
+
   private LargeState() {}
 
   /** A running system, with the writes per second of its turns. */
@@ -73,9 +79,15 @@ final class LargeState implements Callable<Integer> {
     var longTurn = Duration.ofSeconds(seconds);
     var all = new ArrayList<Contender>();
     try {
-      all.add(start(RaftSystem.ACCOUNTS, largeEntries, longTurn, directories));
-      all.add(start(RaftSystem.ACCOUNTS, smallEntries, longTurn.dividedBy(3), directories));
-      all.add(start(RaftSystem.ETCD_ACCOUNTS, largeEntries, longTurn.dividedBy(6), directories));
+      if (metadata) {
+        var turn = longTurn.dividedBy(2);
+        all.add(start(RaftSystem.METADATA.withName("metadata"), largeEntries, turn, directories));
+        all.add(start(RaftSystem.ETCD_ACCOUNTS, largeEntries, turn, directories));
+      } else {
+        all.add(start(RaftSystem.ACCOUNTS, largeEntries, longTurn, directories));
+        all.add(start(RaftSystem.ACCOUNTS, smallEntries, longTurn.dividedBy(3), directories));
+        all.add(start(RaftSystem.ETCD_ACCOUNTS, largeEntries, longTurn.dividedBy(6), directories));
+      }
       for (var round = 1; round <= repeats; round++) {
         for (var contender : all) {
           takeTurn(contender);
@@ -135,7 +147,7 @@ final class LargeState implements Callable<Integer> {
         values.get(Metric.FAILURES));
   }
 
-  private static void print(List<Contender> all) {
+  private void print(List<Contender> all) {
     System.out.println();
     for (var contender : all) {
       var rates = contender.rates();
@@ -147,8 +159,12 @@ final class LargeState implements Callable<Integer> {
           rates.getMin(),
           rates.getMax());
     }
-    printRatio(all.get(0), all.get(1), GOAL_AGAINST_SMALL);
-    printRatio(all.get(0), all.get(2), GOAL_AGAINST_ETCD);
+    if (metadata) {
+      printRatio(all.get(0), all.get(1), GOAL_OF_METADATA);
+    } else {
+      printRatio(all.get(0), all.get(1), GOAL_AGAINST_SMALL);
+      printRatio(all.get(0), all.get(2), GOAL_AGAINST_ETCD);
+    }
   }
 
   private static void printRatio(Contender large, Contender other, double goal) {

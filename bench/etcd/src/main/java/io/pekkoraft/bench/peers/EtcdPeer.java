@@ -3,7 +3,6 @@ package io.pekkoraft.bench.peers;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,18 +21,10 @@ public class EtcdPeer implements RaftPeer {
   private static final int KEYS = 1000;
   private static final int SECONDS_TO_START = 60;
 
-  /**
-   * A shell script that starts the server, prints its process id, and kills it when this process
-   * has ended, also after a crash.
-   */
-  private static final String SERVER =
-      "\"$@\" >&2 & server=$!; echo $server; read -r nothing; kill -9 $server 2> /dev/null";
-
   private final List<ByteSequence> keys =
       IntStream.range(0, KEYS).mapToObj(number -> bytes("key-" + number)).toList();
   private final AtomicInteger next = new AtomicInteger();
-  private Process shell;
-  private long serverPid;
+  private ServerProcess server;
   private String endpoint;
   private Client client;
   private KV store;
@@ -41,10 +32,7 @@ public class EtcdPeer implements RaftPeer {
   @Override
   public void start(PeerOptions options) throws Exception {
     endpoint = clientUrl(options, options.number());
-    var command = new ArrayList<>(List.of("sh", "-c", SERVER, "etcd-server"));
-    command.addAll(serverCommand(options));
-    shell = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-    serverPid = Long.parseLong(shell.inputReader().readLine());
+    server = ServerProcess.start(serverCommand(options));
     client = Client.builder().endpoints(endpoint).build();
     store = client.getKVClient();
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_TO_START);
@@ -140,18 +128,13 @@ public class EtcdPeer implements RaftPeer {
 
   @Override
   public long serverPid() {
-    return serverPid;
+    return server.pid();
   }
 
   @Override
   public void close() {
-    if (shell != null) {
-      try {
-        shell.getOutputStream().close();
-        shell.waitFor(5, TimeUnit.SECONDS);
-      } catch (IOException | InterruptedException e) {
-        shell.destroyForcibly();
-      }
+    if (server != null) {
+      server.kill();
     }
   }
 }

@@ -53,6 +53,9 @@ public record RaftSystem(
 
   public static final RaftSystem ETCD_ACCOUNTS = system(ETCD.module, "EtcdAccountsPeer");
 
+  /** The sample metadata service, whose servers and client are separate processes. */
+  public static final RaftSystem METADATA = system(OWN_MODULE, "MetadataPeer");
+
   /** Our library and etcd as lock services: a command takes the one lock and releases it. */
   public static final List<RaftSystem> LOCKS =
       List.of(system(OWN_MODULE, "PekkoRaftLockPeer"), system(ETCD.module, "EtcdLockPeer"));

@@ -1,0 +1,1 @@
+../../../../../../samples/src/main/java/metadata/Protocol.java
