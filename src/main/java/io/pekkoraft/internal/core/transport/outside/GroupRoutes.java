@@ -3,12 +3,14 @@ package io.pekkoraft.internal.core.transport.outside;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -23,7 +25,8 @@ import java.util.TreeSet;
  *
  * <p>The client stays with the group id that it has met first, because another group of the same
  * name may take over the address of a former member. It changes to another id, as after a restore,
- * only if no node reports the old id and a seed vouches for the new one.
+ * only if no node reports the old id and most seeds lead to the new one. One seed is enough if the
+ * new group has only nodes of the former group, as after the recovery from a lost quorum.
  */
 final class GroupRoutes {
   private static final int MAX_LEARNED = 2 * Configuration.MAX_PEERS;
@@ -32,6 +35,9 @@ final class GroupRoutes {
 
   /** The addresses that nodes have reported, the least recently reported first. */
   private final SequencedMap<Endpoint, PeerId> learned = new LinkedHashMap<>();
+
+  /** The addresses of the group's peers, as of the last contact with the group. */
+  private Set<Endpoint> members = Set.of();
 
   private Map<Endpoint, GroupView> views = Map.of();
   private SortedMap<PeerId, Endpoint> routes = new TreeMap<>();
@@ -50,6 +56,11 @@ final class GroupRoutes {
           .findFirst()
           .ifPresent(it -> groupId = it.getValue().groupId());
     }
+    var reported = new HashSet<Endpoint>();
+    views.values().stream()
+        .filter(this::isOfGroup)
+        .forEach(it -> reported.addAll(it.peers().values()));
+    members = reported.isEmpty() ? members : reported;
     credibleViews().forEach(view -> view.peers().forEach((id, node) -> learned.putLast(node, id)));
     while (learned.size() > MAX_LEARNED) {
       learned.pollFirstEntry();
@@ -70,13 +81,20 @@ final class GroupRoutes {
     return !groupId.equals(GroupId.NONE) && view.groupId().equals(groupId);
   }
 
-  /** A seed without a peer, such as a cluster node without a replica, vouches for other nodes. */
   private boolean isVouched(Endpoint node) {
+    var view = views.getOrDefault(node, GroupView.UNKNOWN);
+    var vouching = seeds.stream().filter(seed -> leadsTo(seed, view.groupId())).count();
     return groupId.equals(GroupId.NONE)
-        || seeds.contains(node)
-        || seeds.stream()
-            .map(seed -> views.getOrDefault(seed, GroupView.UNKNOWN))
-            .anyMatch(view -> view.here().isEmpty() && view.peers().containsValue(node));
+        || 2 * vouching > seeds.size()
+        || (vouching > 0 && members.containsAll(view.peers().values()));
+  }
+
+  /** A seed without a peer, such as a cluster node without a replica, leads to other nodes. */
+  private boolean leadsTo(Endpoint seed, GroupId id) {
+    var view = views.getOrDefault(seed, GroupView.UNKNOWN);
+    var nodes = view.here().isEmpty() ? view.peers().values() : List.of(seed);
+    return nodes.stream()
+        .anyMatch(node -> views.getOrDefault(node, GroupView.UNKNOWN).groupId().equals(id));
   }
 
   private List<GroupView> credibleViews() {

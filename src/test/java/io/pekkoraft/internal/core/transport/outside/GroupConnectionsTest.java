@@ -17,8 +17,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -157,6 +159,46 @@ class GroupConnectionsTest {
     ask("a", openSession());
     grantSession("a", 4);
     assertThat(replies.getLast().getValue()).isEqualTo(SessionId.of(4));
+  }
+
+  @Test
+  @DisplayName("one seed of three does not lead a client to a group with unknown members")
+  void reusedSeed() {
+    var routes = routesAfterOutage();
+
+    routes.update(views(8, List.of("a"), "a", "x", "y"));
+    assertThat(routes.routes()).isEmpty();
+
+    routes.update(views(8, List.of("a", "b"), "a", "b", "y"));
+    assertThat(routes.groupId()).isEqualTo(GroupId.of(8));
+  }
+
+  @Test
+  @DisplayName("a client follows a group that was recovered from one of its members")
+  void recoveredGroup() {
+    var routes = routesAfterOutage();
+
+    routes.update(views(8, List.of("a"), "a"));
+
+    assertThat(routes.routes()).containsOnlyKeys(PeerId.of("a"));
+  }
+
+  private static GroupRoutes routesAfterOutage() {
+    var hosts = List.of("a", "b", "c");
+    var routes = new GroupRoutes(hosts.stream().map(host -> new Endpoint(host, 1)).toList());
+    routes.update(views(7, hosts, "a", "b", "c"));
+    routes.update(views(7, List.of()));
+    return routes;
+  }
+
+  private static SequencedMap<Endpoint, GroupView> views(
+      long groupId, List<String> hosts, String... known) {
+    var views = new LinkedHashMap<Endpoint, GroupView>();
+    for (var host : hosts) {
+      var frame = view(groupId, host, known).position(ClientFrames.HEADER_BYTES);
+      views.put(new Endpoint(host, 1), ClientFrames.readView(frame));
+    }
+    return views;
   }
 
   @Test
