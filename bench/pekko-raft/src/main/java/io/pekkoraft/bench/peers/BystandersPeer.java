@@ -1,5 +1,6 @@
 package io.pekkoraft.bench.peers;
 
+import io.pekkoraft.LogIndex;
 import org.apache.pekko.Done;
 import scala.util.Try;
 import io.pekkoraft.Keys;
@@ -63,13 +64,12 @@ public final class BystandersPeer extends PekkoRaftPeer {
             .toCompletableFuture()
             .join();
       }
+      // A subscription after an index opens without a round trip to a quorum.
       for (var i = 0; i < WATCHERS; i++) {
         group()
-            .subscribe(Long.class, Keys.prefix("/quiet/" + i + "/"))
+            .subscribe(Long.class, Keys.prefix("/quiet/" + i + "/"), LogIndex.ZERO)
             .to(Sink.onComplete(BystandersPeer::onWatcherEnd))
-            .run(actorSystem())
-            .toCompletableFuture()
-            .join();
+            .run(actorSystem());
       }
     }
     return isLeader;
