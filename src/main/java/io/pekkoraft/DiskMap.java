@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.pekko.annotation.ApiMayChange;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a {@link DiskStateMachine}: an immutable map from bytes to bytes that can be larger
@@ -21,28 +22,31 @@ import org.apache.pekko.annotation.ApiMayChange;
  */
 @ApiMayChange
 public final class DiskMap {
-  private final LayeredMap map;
+  static final DiskMap EMPTY = new DiskMap(null);
 
-  DiskMap(LayeredMap map) {
+  /** Null for {@link #EMPTY}, which must never belong to a store, so that it can be reused. */
+  private final @Nullable LayeredMap map;
+
+  DiskMap(@Nullable LayeredMap map) {
     this.map = map;
   }
 
   LayeredMap layers() {
-    return map;
+    return map == null ? LayeredMap.empty() : map;
   }
 
   public Optional<byte[]> get(byte[] key) {
-    return map.get(key);
+    return layers().get(key);
   }
 
   /** Returns a map in which {@code key} has the given value. */
   public DiskMap put(byte[] key, byte[] value) {
-    return new DiskMap(map.with(key.clone(), value.clone()));
+    return new DiskMap(layers().with(key.clone(), value.clone()));
   }
 
   /** Returns a map without {@code key}. */
   public DiskMap remove(byte[] key) {
-    return new DiskMap(map.with(key.clone(), null));
+    return new DiskMap(layers().with(key.clone(), null));
   }
 
   /**
@@ -56,7 +60,7 @@ public final class DiskMap {
   /** Like {@link #entries(byte[])}, but omits the keys that are less than {@code from}. */
   public Stream<Map.Entry<byte[], byte[]>> entries(byte[] prefix, byte[] from) {
     byte[] start = prefix.clone();
-    return map.entriesFrom(Arrays.compareUnsigned(from, start) > 0 ? from.clone() : start)
+    return layers().entriesFrom(Arrays.compareUnsigned(from, start) > 0 ? from.clone() : start)
         .takeWhile(entry -> startsWith(entry.getKey(), start));
   }
 
@@ -67,11 +71,11 @@ public final class DiskMap {
 
   /** Returns the number of entries, without reading the disk. */
   public long size() {
-    return map.sum().count();
+    return layers().sum().count();
   }
 
   @Override
   public String toString() {
-    return "DiskMap[size=" + size() + ", hash=" + Long.toHexString(map.sum().hash()) + "]";
+    return "DiskMap[size=" + size() + ", hash=" + Long.toHexString(layers().sum().hash()) + "]";
   }
 }

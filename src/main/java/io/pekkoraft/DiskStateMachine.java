@@ -1,6 +1,5 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.core.common.disk.LayeredMap;
 import java.nio.file.Path;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.serialization.Serialization;
@@ -30,7 +29,7 @@ public abstract class DiskStateMachine extends StateMachine<DiskMap> {
   /** Returns an empty map. A handler can persist it to delete everything. */
   @Override
   public final DiskMap emptyState() {
-    return new DiskMap(LayeredMap.empty());
+    return DiskMap.EMPTY;
   }
 
   /** Returns the format in which the whole state is streamed. */

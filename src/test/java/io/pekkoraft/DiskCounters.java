@@ -31,8 +31,12 @@ public class DiskCounters extends DiskStateMachine {
     return new FileStore(directory);
   }
 
-  protected long amountOf(Add add) {
+  protected long amountOf(Add add, int version) {
     return add.amount();
+  }
+
+  protected DiskMap cleared() {
+    return emptyState();
   }
 
   @Override
@@ -40,9 +44,9 @@ public class DiskCounters extends DiskStateMachine {
     return newCommandHandlerBuilder()
         .onCommand(
             Add.class,
-            (map, add) ->
+            (context, map, add) ->
                 Effect()
-                    .persist(plus(map, add.key(), amountOf(add)))
+                    .persist(plus(map, add.key(), amountOf(add, context.version())))
                     .thenReply(valueOf(map, add.key())))
         .onCommand(
             AddTwice.class,
@@ -64,7 +68,7 @@ public class DiskCounters extends DiskStateMachine {
               throw new IllegalArgumentException("failed at " + plus(map, fail.key(), 1).size());
             })
         .onCommand(Fill.class, this::fill)
-        .onCommand(Clear.class, (map, _) -> Effect().persist(emptyState()).thenReply(map.size()))
+        .onCommand(Clear.class, (map, _) -> Effect().persist(cleared()).thenReply(map.size()))
         .build();
   }
 

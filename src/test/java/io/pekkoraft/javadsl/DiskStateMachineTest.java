@@ -45,6 +45,7 @@ class DiskStateMachineTest {
   private final List<FileStore> stores = new CopyOnWriteArrayList<>();
   private final AtomicBoolean failsNextSync = new AtomicBoolean();
   private volatile CompletableFuture<Void> mayWrite = CompletableFuture.completedFuture(null);
+  private volatile CompletableFuture<Void> mayImport = CompletableFuture.completedFuture(null);
 
   private final class Machine extends DiskCounters {
     @Override
@@ -53,7 +54,7 @@ class DiskStateMachineTest {
           new FileStore(directory) {
             @Override
             public void sync() throws IOException {
-              mayWrite.join();
+              (directory.endsWith("importing") ? mayImport : mayWrite).join();
               if (failsNextSync.getAndSet(false)) {
                 throw new IOException("broken disk");
               }
@@ -81,6 +82,7 @@ class DiskStateMachineTest {
   @AfterEach
   void closesEachStoreOnce() {
     mayWrite.complete(null);
+    mayImport.complete(null);
     kit.shutdownTestKit();
     assertThat(stores).allMatch(it -> it.closes.get() == 1 && it.openViews.get() == 0);
   }
@@ -139,6 +141,27 @@ class DiskStateMachineTest {
     assertThat(filesOf("sums", P1)).doesNotExist();
     assertThat(filesOf("sums", P2)).doesNotExist();
     assertThat(stores).hasSize(5).allMatch(it -> it.closes.get() == 1);
+  }
+
+  @Test
+  @DisplayName("a store that was imported for a former leader is closed and deleted")
+  void abandonedImport() throws Exception {
+    var group = spawn("sums", "p1", "p2");
+    await(group.propose(new Add("a", 1)));
+    awaitUntil(() -> Files.exists(filesOf("sums", P2).resolve("state-1/batches")));
+    takeSnapshot(group, P2);
+    await(group.admin().stopPeer(P2));
+    DataDirectory.deleteTree(filesOf("sums", P2).resolve("state-1"));
+    mayImport = new CompletableFuture<>();
+    var _ = group.admin().startPeer(P2); // Completes only when the peer has caught up.
+    awaitUntil(() -> Files.exists(filesOf("sums", P2).resolve("importing/batches")));
+    var opened = stores.size();
+    await(group.admin().stopPeer(P1));
+    awaitUntil(() -> await(group.admin().status(P2)).orElseThrow().leader().isEmpty());
+    mayImport.complete(null);
+
+    awaitUntil(() -> stores.size() > opened && stores.get(opened).closes.get() == 1);
+    awaitUntil(() -> !Files.exists(filesOf("sums", P2).resolve("state-2")));
   }
 
   @Test

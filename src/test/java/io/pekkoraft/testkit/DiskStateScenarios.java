@@ -11,6 +11,7 @@ import io.pekkoraft.DiskCounters.Fail;
 import io.pekkoraft.DiskCounters.Fill;
 import io.pekkoraft.DiskCounters.Sum;
 import io.pekkoraft.DiskCounters.Take;
+import io.pekkoraft.DiskMap;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
@@ -138,7 +139,12 @@ public final class DiskStateScenarios {
    * client has missed a reply. They then lose power, with an even seed after another start.
    */
   public static void storeAheadOfSnapshot(long seed) {
+    storeAheadOfSnapshot(seed, 3);
+  }
+
+  static void storeAheadOfSnapshot(long seed, int peers) {
     simulation(seed)
+        .peers(peers)
         .settings("client.timeout = 30s")
         .run(cluster -> {
           add(cluster, "a", 1);
@@ -262,6 +268,84 @@ public final class DiskStateScenarios {
         });
   }
 
+  /** A follower's first flush fails at each start, as on a full disk. */
+  static void failedFirstFlush(long seed) {
+    Simulation.of(DiskCounters::new)
+        .seed(seed)
+        .run(cluster -> {
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).getFirst();
+          cluster.runFor(SETTLE);
+          cluster.crash(follower);
+          for (var i = 0; i < 3; i++) {
+            storesOf(cluster, follower).failNextSync();
+            cluster.start(follower);
+            cluster.propose(leader, new Add("k" + i, 1));
+            cluster.await("the peer has stopped", () -> !cluster.isRunning(follower));
+          }
+          assertThat(storesOf(cluster, follower).names()).isEmpty();
+          cluster.start(follower);
+          assertSumEverywhere(cluster, 3);
+        });
+  }
+
+  /** A handler deletes everything several times, always with the same empty map. */
+  static void reusedEmptyMap(long seed) {
+    Simulation.of(ReusingEmptyMap::new)
+        .seed(seed)
+        .run(cluster -> {
+          for (var round = 1; round <= 3; round++) {
+            cluster.replicate(new Clear(round), 3);
+            add(cluster, "k" + round, round);
+            takeSnapshots(cluster);
+            assertSumEverywhere(cluster, round);
+          }
+        });
+  }
+
+  private static final class ReusingEmptyMap extends DiskCounters {
+    private final DiskMap empty = emptyState();
+
+    @Override
+    protected DiskMap cleared() {
+      return empty;
+    }
+  }
+
+  /** The version is raised, and all peers lose power between the flush and its snapshot file. */
+  static void raisedVersion(long seed) {
+    simulation(seed)
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          for (var peer : cluster.peers()) {
+            cluster.deploy(peer, SecondVersion::new);
+            cluster.disk(peer).snapshots().refuseNew(true);
+          }
+          cluster.runFor(SETTLE.multipliedBy(3));
+          add(cluster, "a", 2);
+          for (var peer : cluster.peers()) {
+            cluster.losePower(peer);
+            cluster.disk(peer).snapshots().refuseNew(false);
+          }
+          cluster.peers().forEach(cluster::start);
+          add(cluster, "a", 4);
+          assertSumEverywhere(cluster, 61);
+        });
+  }
+
+  /** From version 2 on, each amount counts ten times. */
+  private static final class SecondVersion extends DiskCounters {
+    @Override
+    public int version() {
+      return 2;
+    }
+
+    @Override
+    protected long amountOf(Add add, int version) {
+      return version < 2 ? add.amount() : 10 * add.amount();
+    }
+  }
+
   /** One peer computes another state. A repair replaces it, and keeps its store aside. */
   public static void divergence(long seed) {
     simulation(seed)
@@ -289,7 +373,7 @@ public final class DiskStateScenarios {
 
   private static final class Miscounting extends DiskCounters {
     @Override
-    protected long amountOf(Add add) {
+    protected long amountOf(Add add, int version) {
       return add.amount() + 1;
     }
   }

@@ -32,6 +32,30 @@ class DiskStateSimulationTest {
   }
 
   @Test
+  @DisplayName("a sole voter answers a retried command from the session in its store")
+  void storeAheadOfSoleVoter() {
+    overSeeds(2, seed -> DiskStateScenarios.storeAheadOfSnapshot(seed, 1));
+  }
+
+  @Test
+  @DisplayName("a peer whose first flush keeps failing does not leave a store at each restart")
+  void failedFirstFlush() {
+    overSeeds(1, DiskStateScenarios::failedFirstFlush);
+  }
+
+  @Test
+  @DisplayName("the result of emptyState stays empty, however often a handler persists it")
+  void reusedEmptyMap() {
+    overSeeds(1, DiskStateScenarios::reusedEmptyMap);
+  }
+
+  @Test
+  @DisplayName("each command keeps its version when the store is ahead of the snapshot")
+  void raisedVersion() {
+    overSeeds(1, DiskStateScenarios::raisedVersion);
+  }
+
+  @Test
   @DisplayName("a peer continues from a store that is ahead of its log")
   void storeAheadOfLog() {
     overSeeds(2, DiskStateScenarios::storeAheadOfLog);

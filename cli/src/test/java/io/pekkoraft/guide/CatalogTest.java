@@ -152,6 +152,10 @@ class CatalogTest {
     stop();
     var data = directory.resolve("data").toString();
     Shell.run("journal", "verify", data).exits(0);
+    assertThat(Shell.run("journal", "verify", data).out())
+        .contains("NOT CHECKED: ", "state-1")
+        .doesNotContain("is intact.");
+    assertThat(Shell.run("journal", "verify", "--json", data).out()).contains("unchecked");
     Shell.run("recover", "--data", data, "--yes", "--salvage-to=" + directory.resolve("salvaged"))
         .exits(0);
     Shell.run("recover", "--data", data, "--yes", "--new-group").exits(0);

@@ -40,6 +40,7 @@ final class DataVerifier {
    * @param journalBytes the total size of these events
    * @param snapshotBytes the total size of the files in the peer's snapshot directory
    * @param damages descriptions of the damage that was found in the peer's data
+   * @param unchecked the store of a {@code DiskStateMachine}, which only the application can read
    */
   record Peer(
       PeerName name,
@@ -47,7 +48,8 @@ final class DataVerifier {
       long events,
       long journalBytes,
       long snapshotBytes,
-      List<String> damages) {
+      List<String> damages,
+      Optional<Path> unchecked) {
     /**
      * Returns true if the peer's journal is readable, but the peer may have lost writes and has not
      * been repaired yet. Such a peer normally does not vote until a leader has repaired it by
@@ -135,13 +137,13 @@ final class DataVerifier {
   private Peer verifyPeer(PeerName name, EventCollector collector) throws IOException {
     var snapshots = name.directoryIn(data.snapshots());
     var recovered = collector.recovered(data.wal().lastLoss());
+    var store = Optional.<Path>empty();
     try {
-      recovered
-          .flatMap(JournalVerifier.Summary::snapshot)
-          .ifPresent(meta -> {
-            SnapshotDirectory.check(snapshots, meta.id());
-            StoreFiles.neededBy(snapshots, meta.id());
-          });
+      store =
+          recovered
+              .flatMap(JournalVerifier.Summary::snapshot)
+              .map(meta -> SnapshotDirectory.check(snapshots, meta.id()))
+              .flatMap(meta -> StoreFiles.neededBy(snapshots, meta.id()));
     } catch (SnapshotException e) {
       collector.damage(e.getMessage());
     }
@@ -150,7 +152,7 @@ final class DataVerifier {
     }
     var snapshotBytes = SnapshotDirectory.list(snapshots).stream().mapToLong(Item::bytes).sum();
     return new Peer(
-        name, recovered, collector.events, collector.bytes, snapshotBytes, collector.damages);
+        name, recovered, collector.events, collector.bytes, snapshotBytes, collector.damages, store);
   }
 
   private static final class EventCollector implements PeerEventListener {

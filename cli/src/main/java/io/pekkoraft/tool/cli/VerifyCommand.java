@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.cli;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
@@ -11,6 +12,7 @@ import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import io.pekkoraft.tool.cli.DataVerifier.Report;
 import io.pekkoraft.tool.cli.JournalVerifier.Summary;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -88,6 +90,15 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       peer.damages()
           .forEach(
               damage -> out.println(PrintableText.line("DAMAGED: " + peer.name() + ": " + damage)));
+      if (peer.unchecked().isPresent()) {
+        out.println(
+            PrintableText.line(
+                "NOT CHECKED: "
+                    + peer.name()
+                    + ": only the application can read the state in ["
+                    + peer.unchecked().get()
+                    + "]. A backup from the running node checks all its entries."));
+      }
       if (peer.isIncomplete()) {
         out.println(
             PrintableText.line(
@@ -95,7 +106,9 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       }
     }
 
-    var verdict = report.isIntact() ? "intact." : "damaged.\n" + DAMAGE_ADVICE;
+    var isAllChecked = report.peers().stream().allMatch(peer -> peer.unchecked().isEmpty());
+    var intact = isAllChecked ? "intact." : "intact, apart from what was not checked.";
+    var verdict = report.isIntact() ? intact : "damaged.\n" + DAMAGE_ADVICE;
     out.println("The data directory [" + report.directory() + "] is " + verdict);
   }
 
@@ -108,7 +121,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     }
     // Report "unknown" if the report lists damage that belongs to no single peer, such as a corrupt
     // part of the write-ahead log that all peers share. That damage may affect any peer.
-    return report.damages().isEmpty() ? "intact" : "unknown";
+    return report.damages().isEmpty() && peer.unchecked().isEmpty() ? "intact" : "unknown";
   }
 
   private static void addRow(TextTable table, PeerResult peer, String verdict) {
@@ -151,7 +164,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       Optional<Term> lastTerm,
       Optional<LogPosition> snapshot,
       Optional<Boolean> complete,
-      List<String> damages) {
+      List<String> damages,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> unchecked) {
     static PeerResult of(Peer peer) {
       var log = peer.recovered();
       return new PeerResult(
@@ -167,7 +181,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
           log.map(each -> each.last().term()),
           log.flatMap(Summary::snapshot).map(SnapshotMeta::position),
           log.map(Summary::isComplete),
-          peer.damages());
+          peer.damages(),
+          peer.unchecked().map(Path::toString).stream().toList());
     }
   }
 }

@@ -184,6 +184,11 @@ public final class RequestRetrier {
     if (request.isDue(now)) {
       if (request.isForLeader()) {
         request.asked().ifPresent(silent -> leaderCache.markSilent(silent, now));
+        if (peers.size() == 1) {
+          // The silent peer is also the next one to probe. Forget the attempt, because marking the
+          // peer again at each tick would postpone that probe forever.
+          request.schedule(now);
+        }
       }
       send(number, request, now);
     }

@@ -233,6 +233,7 @@ public final class SnapshotInstaller {
   private boolean onReceived(Received received, Optional<PeerId> leader) {
     var ack = receiver.installed(received.attempt());
     if (ack.isEmpty()) {
+      snapshots.abandon(received.meta());
       return false; // The receiver has already abandoned this attempt to receive the snapshot.
     }
     postponed = Optional.empty();
@@ -242,6 +243,8 @@ public final class SnapshotInstaller {
     var isNew = isNeeded(received.meta().position());
     if (isNew) {
       snapshots.install(received.meta(), received.state());
+    } else {
+      snapshots.abandon(received.meta());
     }
     leader.ifPresent(to -> outbox.sendWhenDurable(to, reply(ack.get())));
     return isNew;

@@ -666,6 +666,19 @@ public final class PeerSnapshots {
         new RaftEvent.SnapshotInstalled(state.group(), state.id(), meta.position(), meta.length()));
   }
 
+  /**
+   * Deletes the store that a {@code DiskStateMachine} has imported for a snapshot that will not be
+   * installed. Otherwise, each election during a long import would leave a copy of the state open
+   * on the disk, and the next import might not fit.
+   */
+  public void abandon(SnapshotMeta received) {
+    // Only an import has an id of its own. Any other snapshot may equal one that is needed.
+    if (exports.isPresent()) {
+      workers.writer().tell(new SnapshotWriter.Abandon(received.id()));
+      keepOnly(List.of());
+    }
+  }
+
   public void notInstalled(LogPosition position, String reason) {
     notInstalled = Optional.of(new NotInstalled(position, reason));
     publishFailure(position, reason);

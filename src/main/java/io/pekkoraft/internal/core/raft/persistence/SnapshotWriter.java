@@ -134,6 +134,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    */
   public record Retain(Collection<SnapshotId> ids) implements Command {}
 
+  /** Lets the next {@link Retain} delete a received snapshot that the peer has not installed. */
+  public record Abandon(SnapshotId id) implements Command {}
+
   /** Saves the fingerprint that a replay of the log has to reproduce. */
   public record SaveFingerprint(Bytes content) implements Command {}
 
@@ -217,6 +220,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
         .onMessage(Open.class, this::onOpen)
         .onMessage(Finish.class, this::onFinish)
         .onMessage(Retain.class, this::onRetain)
+        .onMessage(Abandon.class, this::onAbandon)
         .onMessage(Load.class, this::onLoad)
         .onMessage(SaveFingerprint.class, this::onSaveFingerprint)
         .onMessage(LoadFingerprint.class, load -> onLoadFingerprint())
@@ -489,6 +493,11 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       closeReceiving();
       peer.tell(new NotReceived(finish.attempt(), SnapshotException.reason(e)));
     }
+    return this;
+  }
+
+  private Behavior<Command> onAbandon(Abandon abandon) {
+    newSnapshots.remove(abandon.id());
     return this;
   }
 

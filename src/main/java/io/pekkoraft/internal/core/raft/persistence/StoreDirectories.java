@@ -76,7 +76,7 @@ final class StoreDirectories {
   Store storeOf(LayeredMap map, GroupId group) throws IOException {
     return map.store().isAttached()
         ? find(map).orElseThrow(() -> new IOException("The state has been replaced."))
-        : attach(new Store(++highestNumber, group, map.store(), false));
+        : attachNew(new Store(++highestNumber, group, map.store(), false));
   }
 
   @SuppressWarnings("ReferenceEquality")
@@ -91,6 +91,15 @@ final class StoreDirectories {
     return store;
   }
 
+  private Store attachNew(Store store) throws IOException {
+    try {
+      return attach(store);
+    } catch (IOException e) {
+      delete(store.number());
+      throw e;
+    }
+  }
+
   /** Creates a store with the entries of a {@link MapStream}, and returns its content. */
   LayeredMap importFrom(DataInputStream in, GroupId group) throws IOException {
     try {
@@ -100,12 +109,7 @@ final class StoreDirectories {
       }
       var store = new Store(++highestNumber, group, new MapStore(), true);
       storage.rename(StateStorage.IMPORTING, nameOf(store.number()));
-      try {
-        return LayeredMap.of(attach(store).content(), sum);
-      } catch (IOException e) {
-        delete(store.number());
-        throw e;
-      }
+      return LayeredMap.of(attachNew(store).content(), sum);
     } finally {
       storage.delete(StateStorage.IMPORTING);
     }

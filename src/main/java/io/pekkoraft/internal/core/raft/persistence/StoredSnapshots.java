@@ -92,6 +92,7 @@ final class StoredSnapshots {
     if (hasFailed || (map.store().isAttached() && stores.find(map).isEmpty())) {
       throw new IOException("The store of the state has failed or has been replaced.");
     }
+    boolean isFirstFlush = !map.store().isAttached();
     Store store;
     Metadata metadata;
     try {
@@ -101,6 +102,11 @@ final class StoredSnapshots {
     } catch (IOException e) {
       hasFailed = true;
       stored.fail(e);
+      Optional<Store> created = stores.find(map).filter(_ -> isFirstFlush);
+      if (created.isPresent()) {
+        // No snapshot names the store, and each restart would add another one to a full disk.
+        stores.delete(created.get().number());
+      }
       throw e;
     }
     SnapshotMeta meta = writeFile(store, metadata);

@@ -79,6 +79,7 @@ final class OtherHandlers {
         .onMessage(
             SnapshotProgress.ExportMessage.class,
             role.stay(message -> snapshots.exports().ifPresent(it -> it.handle(message))))
+        .onMessage(SnapshotProgress.Received.class, role.stay(it -> snapshots.abandon(it.meta())))
         .onMessage(SelfMessage.RenewSnapshot.class, role.stay(renew -> renewSnapshot(role)))
         .onMessage(SelfMessage.DiscardLog.class, role.stay(this::onDiscardLog))
         // Status requests.
