@@ -60,7 +60,8 @@ public final class DiskMap {
   /** Like {@link #entries(byte[])}, but omits the keys that are less than {@code from}. */
   public Stream<Map.Entry<byte[], byte[]>> entries(byte[] prefix, byte[] from) {
     byte[] start = prefix.clone();
-    return layers().entriesFrom(Arrays.compareUnsigned(from, start) > 0 ? from.clone() : start)
+    return layers()
+        .entriesFrom(Arrays.compareUnsigned(from, start) > 0 ? from.clone() : start)
         .takeWhile(entry -> startsWith(entry.getKey(), start));
   }
 

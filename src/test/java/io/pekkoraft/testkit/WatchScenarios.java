@@ -17,6 +17,7 @@ import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.protocol.ClientMessage.PollKeys;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -243,6 +244,36 @@ public final class WatchScenarios {
 
           var after = first.position().orElseThrow();
           awaitKeys(cluster, cluster.subscribe(Changed.class, Keys.prefix("/a"), after), "/a/2");
+        });
+  }
+
+  /** The buffer of a machine on disk overflows across several flushes, and all peers restart. */
+  static void valuesInStore(long seed) {
+    Simulation.of(KeyedMachine.OnDisk::new)
+        .seed(seed)
+        .settings("notifications.buffer-size = 512 KiB")
+        .run(cluster -> {
+          var positions = new ArrayList<LogIndex>();
+          for (var i = 0; i < 12; i++) {
+            positions.add(cluster.latestAcknowledged());
+            var keys = new String[100];
+            Arrays.fill(keys, "/filler".repeat(50));
+            keys[0] = "/a/" + i;
+            write(cluster, keys);
+            if (i % 3 == 2) {
+              restartFromSnapshots(cluster);
+            }
+          }
+          for (var peer : cluster.peers()) {
+            assertThat(cluster.disk(peer).snapshots().committed())
+                .as("the snapshots hold no values")
+                .allMatch(it -> it.length() < 1000);
+          }
+
+          var recent = cluster.subscribe(Changed.class, Keys.prefix("/a"), positions.get(7));
+          awaitKeys(cluster, recent, "/a/7", "/a/8", "/a/9", "/a/10", "/a/11");
+          var behind = cluster.subscribe(Changed.class, Keys.prefix("/a"), positions.get(3));
+          awaitFailure(cluster, behind, Reason.VALUES_DISCARDED);
         });
   }
 

@@ -66,6 +66,12 @@ class WatchSimulationTest {
   }
 
   @Test
+  @DisplayName("a machine on disk keeps its values in its store, and not in its snapshots")
+  void valuesInStore() {
+    WatchScenarios.valuesInStore(1);
+  }
+
+  @Test
   @DisplayName("before an upgrade is finalized, a restart fails only a watcher that is behind")
   void beforeFinalization() {
     overSeeds(WatchScenarios::beforeFinalization);

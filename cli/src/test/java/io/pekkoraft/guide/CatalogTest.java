@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.DiskCounters;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.OnePortNodes;
 import io.pekkoraft.PeerId;
@@ -140,6 +141,23 @@ class CatalogTest {
     start("restored", "pekko-raft-persistence");
     assertThat(await(ClusterRaft.get(kit.system()).init("catalog", Catalog::new).read(ALL)))
         .containsExactly("1", "2");
+  }
+
+  @Test
+  @DisplayName("a timer that is pending in a backup fires in the restored group")
+  void restoredTimer() throws Exception {
+    start("former", "no-orderly-stop.conf");
+    await(spawnCounters().propose(new DiskCounters.AddTwice("a", 1, 1500)));
+    await(Backups.of(kit.system()).create(directory.resolve("backup")));
+    Backups.restore(
+        directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("restored"))));
+    start("restored", "no-orderly-stop.conf");
+    var group = spawnCounters();
+    awaitValue(() -> await(group.read(new DiskCounters.Sum(""))), sum -> sum == 2);
+  }
+
+  private RaftGroup spawnCounters() {
+    return RaftGroup.spawn(kit.system(), "counters", PeerId.setOf("a"), DiskCounters::new);
   }
 
   @Test

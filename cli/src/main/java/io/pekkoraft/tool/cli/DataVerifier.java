@@ -152,7 +152,13 @@ final class DataVerifier {
     }
     var snapshotBytes = SnapshotDirectory.list(snapshots).stream().mapToLong(Item::bytes).sum();
     return new Peer(
-        name, recovered, collector.events, collector.bytes, snapshotBytes, collector.damages, store);
+        name,
+        recovered,
+        collector.events,
+        collector.bytes,
+        snapshotBytes,
+        collector.damages,
+        store);
   }
 
   private static final class EventCollector implements PeerEventListener {

@@ -25,7 +25,7 @@ public record ContentSum(long count, long hash) {
     return mix(sizes + ((crc(key) << 32) | crc(value))) | 1;
   }
 
-  static long crc(byte[] bytes) {
+  public static long crc(byte[] bytes) {
     var crc = new CRC32C();
     crc.update(bytes);
     return crc.getValue();

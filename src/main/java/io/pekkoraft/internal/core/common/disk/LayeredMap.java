@@ -146,9 +146,15 @@ public final class LayeredMap {
     }
   }
 
-  /** Makes this map the durable content of its store, atomically with {@code metadata}. */
-  public void flush(byte[] metadata) throws IOException {
+  /**
+   * Makes this map the durable content of its store, atomically with {@code metadata}.
+   *
+   * @param attachments the changed attachments, in the order of their numbers
+   */
+  public void flush(byte[] metadata, List<StoreLayout.Attachment> attachments) throws IOException {
     List<Map.Entry<byte[], byte @Nullable []>> batch = new ArrayList<>();
+    attachments.forEach(
+        it -> batch.add(StoreLayout.change(StoreLayout.keyOfAttachment(it.number()), it.value())));
     CollectionConverters.asJava(changesAfter(store.flushedVersion()).valuesIterator())
         .forEachRemaining(change ->
             batch.add(StoreLayout.change(StoreLayout.keyOf(change.key()), change.value())));

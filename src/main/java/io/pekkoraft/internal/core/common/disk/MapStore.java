@@ -71,6 +71,12 @@ public final class MapStore {
     return StoreLayout.read(views.firstEntry().getValue());
   }
 
+  /** Like {@link #flushed}, for the value of a {@link StoreLayout.Attachment}. */
+  public Optional<byte[]> attachment(long number) throws IOException {
+    return Optional.ofNullable(
+        views.firstEntry().getValue().get(StoreLayout.keyOfAttachment(number)));
+  }
+
   public void sync() throws IOException {
     Objects.requireNonNull(store).sync();
   }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   00       the marker: the {@link ContentSum} and the checksum of the metadata
  *   00 01    the metadata: the log position, the sessions and the timers
+ *   00 02 n  the {@link Attachment} with the 8-byte number n
  *   01 key   an entry of the map
  *   FF       the marker again
  * </pre>
@@ -41,6 +42,14 @@ public final class StoreLayout {
           .putLong(ContentSum.crc(metadata))
           .array();
     }
+  }
+
+  /** A part of the metadata that is kept across flushes. A null {@code value} deletes it. */
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
+  public record Attachment(long number, byte @Nullable [] value) {}
+
+  static byte[] keyOfAttachment(long number) {
+    return ByteBuffer.allocate(2 + Long.BYTES).putShort((short) 2).putLong(number).array();
   }
 
   static byte[] keyOf(byte[] key) {

@@ -218,7 +218,7 @@ public final class PeerSnapshots {
 
   /**
    * Returns the size of the changes in memory at which a {@code DiskStateMachine} is flushed:
-   * normally 8 MiB, but more if each snapshot has to write many sessions, timers or notifications.
+   * normally 8 MiB, but more if each snapshot has to write many sessions or timers.
    */
   private long flushBytes() {
     return Math.max(1, Math.min(maxLogBytes() / 16, context.memory().available() / 6));

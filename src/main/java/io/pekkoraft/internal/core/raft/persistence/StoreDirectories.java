@@ -35,7 +35,16 @@ final class StoreDirectories {
    * @param creator the group that the peer belonged to when it created the store. The store keeps
    *     that id if a recovery moves the peer to a new group
    */
-  record Store(long number, GroupId creator, MapStore content, boolean isImported) {}
+  record Store(
+      long number,
+      GroupId creator,
+      MapStore content,
+      boolean isImported,
+      StoredNotifications notifications) {
+    Store(long number, GroupId creator, MapStore content, boolean isImported) {
+      this(number, creator, content, isImported, new StoredNotifications());
+    }
+  }
 
   /** Deletes the temporary files that a crash may have left. */
   StoreDirectories(StateStorage storage, KeyValueStore.Opener opener) throws IOException {

@@ -40,8 +40,17 @@ final class StoreRecords {
     }
   }
 
-  /** What each flush stores with the changes: a copy of the snapshot that is being taken. */
-  record Metadata(GroupId creator, LogPosition position, Bytes configuration, Bytes snapshot) {
+  /**
+   * What each flush stores with the changes: a copy of the snapshot that is being taken.
+   *
+   * @param notifications the contents of the {@link StoredNotifications}
+   */
+  record Metadata(
+      GroupId creator,
+      LogPosition position,
+      Bytes configuration,
+      Bytes snapshot,
+      Bytes notifications) {
     private static final byte VERSION = 1;
 
     byte[] encode() throws IOException {
@@ -53,6 +62,7 @@ final class StoreRecords {
       data.writeLong(position.index().value());
       SnapshotContent.writeSized(configuration, data);
       SnapshotContent.writeSized(snapshot, data);
+      SnapshotContent.writeSized(notifications, data);
       return bytes.toByteArray();
     }
 
@@ -65,7 +75,8 @@ final class StoreRecords {
           GroupId.of(data.readLong()),
           new LogPosition(Term.of(data.readLong()), LogIndex.of(data.readLong())),
           SnapshotContent.readSized(data, "configuration"),
-          SnapshotContent.readSized(data, "content"));
+          SnapshotContent.readSized(data, "content"),
+          SnapshotContent.readSized(data, "notifications"));
     }
   }
 }

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Reference;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
@@ -118,11 +119,22 @@ final class StoredSnapshots {
     LayeredMap map = format.mapOf(state.machineState());
     var content = new ByteArrayOutputStream();
     var reference = new Reference(store.number(), store.creator(), map.sum());
-    SnapshotContent.write(state, new Local((_, out) -> reference.writeTo(out), _ -> map), content);
+    var runtime = state.runtime();
+    var notifications = store.notifications().update(runtime.notifications());
+    var withoutValues =
+        runtime.withNotifications(NotificationBuffer.startingAfter(runtime.lastPublished()));
+    SnapshotContent.write(
+        new CapturedState(state.position(), state.machineState(), state.sessions(), withoutValues),
+        new Local((_, out) -> reference.writeTo(out), _ -> map),
+        content);
     var metadata =
         new Metadata(
-            store.creator(), state.position(), configuration, Bytes.wrap(content.toByteArray()));
-    map.flush(metadata.encode());
+            store.creator(),
+            state.position(),
+            configuration,
+            Bytes.wrap(content.toByteArray()),
+            notifications.contents());
+    map.flush(metadata.encode(), notifications.chunks());
     return metadata;
   }
 
@@ -157,12 +169,13 @@ final class StoredSnapshots {
     } catch (Superseded later) {
       var metadata = Metadata.decode(later.flushed.metadata());
       var map = LayeredMap.of(later.store.content(), later.flushed.sum());
-      State laterState = read(streamOf(metadata.snapshot()), _ -> map);
+      State laterState =
+          withNotifications(read(streamOf(metadata.snapshot()), _ -> map), later.store);
       return new Loaded(writeFile(later.store, metadata), laterState);
     }
     Store store = stores.find(format.mapOf(state.machineState())).orElseThrow();
     if (!store.isImported()) {
-      return new Loaded(meta, state);
+      return new Loaded(meta, withNotifications(state, store));
     }
     try {
       var metadata = flush(store, state.at(meta.position()), meta.configuration());
@@ -173,6 +186,13 @@ final class StoredSnapshots {
       stores.delete(store.number());
       throw e;
     }
+  }
+
+  private static State withNotifications(State state, Store store) throws IOException {
+    var metadata = Metadata.decode(store.content().flushed().orElseThrow().metadata());
+    var buffer = store.notifications().load(metadata.notifications(), store.content());
+    return new State(
+        state.machineState(), state.sessions(), state.runtime().withNotifications(buffer));
   }
 
   private State read(InputStream in, DiskFormat.MapReader reader) throws IOException {

@@ -48,7 +48,7 @@ class LayeredMapTest {
             return store;
           }
         };
-    var map = machine.emptyState();
+    var map = machine.emptyState().remove(A); // Only a derived map can have a store.
     layersOf(map).store().attach(((DiskFormat<?>) machine.snapshotFormat(null)).open(directory));
     return map;
   }
@@ -59,7 +59,7 @@ class LayeredMapTest {
   }
 
   private void flush(DiskMap map) throws IOException {
-    layersOf(map).flush(new byte[] {42});
+    layersOf(map).flush(new byte[] {42}, List.of());
   }
 
   private byte[] exportOf(DiskMap map) throws IOException {
