@@ -80,6 +80,23 @@ class OutsideClientTest {
   }
 
   @Test
+  @DisplayName("a command's own timeout includes its wait for a subscription that is being opened")
+  void timeoutBehindSubscription() throws Exception {
+    var addresses = OnePortNodes.freeAddresses("n1");
+    var client = RaftClient.connect(outside, "sum", seed(addresses.get(N1)));
+    var opened = client.subscribe(Changed.class).to(Sink.ignore()).run(outside);
+    var patient = client.withTimeout(Duration.ofMinutes(1)).propose(new Add(2));
+
+    assertThatThrownBy(() -> await(client.withTimeout(Duration.ofMillis(50)).propose(new Add(1))))
+        .hasMessageContaining("had no effect");
+    assertThat(opened.toCompletableFuture()).isNotDone();
+
+    spawn("sum", addresses, SumMachine::new);
+    assertThat(await(patient)).isEqualTo(2);
+    assertThat(await(client.propose(new Add(10)))).isEqualTo(12);
+  }
+
+  @Test
   @DisplayName("a command with an ActorRef is refused, and the error names the cause")
   void actorRef() {
     var addresses = OnePortNodes.freeAddresses("n1");

@@ -5,6 +5,7 @@ import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.Query;
+import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
@@ -126,15 +127,57 @@ public final class ClientHandle {
 
   public <R> CompletionStage<R> propose(Command<R> command, Optional<Duration> timeout) {
     return withinLimit(() ->
-        subscriptions.whenOpen(
-            peers.group(),
-            () ->
-                this.<R, R>send(
-                    replyTo ->
-                        new TimedPropose(
-                            new RaftClientRequest.Propose<>(command, replyTo), timeout),
-                    timeout,
-                    Function.identity())));
+        timeout.isPresent() && subscriptions.holdsCommands(peers.group())
+            ? proposeWhenOpen(command, timeout.get())
+            : subscriptions.whenOpen(peers.group(), () -> sendCommand(command, timeout)));
+  }
+
+  /** Counts the wait for earlier subscriptions against the command's own timeout. */
+  private <R> CompletionStage<R> proposeWhenOpen(Command<R> command, Duration timeout) {
+    var deadline = asks.deadlineAfter(timeout).nanos();
+    var result = new CompletableFuture<R>();
+    var turn =
+        asks.<Done>expect(
+            timeout,
+            Runnable::run,
+            (_, timedOut) -> {
+              if (timedOut == null) {
+                var left = Duration.ofMillis(timeUntil(deadline).toMillis() + 1);
+                sendCommand(command, Optional.of(left)).whenComplete(LocalAsk.completing(result));
+              } else {
+                runWhenOpen(limit::release); // The queue keeps the command in memory until then.
+                callbacks.execute(() -> result.completeExceptionally(notSent(timeout)));
+              }
+            });
+    runWhenOpen(() -> turn.accept(Done.done(), null));
+    return result;
+  }
+
+  private void runWhenOpen(Runnable task) {
+    subscriptions.whenOpen(
+        peers.group(),
+        () -> {
+          task.run();
+          return CompletableFuture.completedStage(Done.done());
+        });
+  }
+
+  private NotLeader notSent(Duration timeout) {
+    return new NotLeader(
+        "Group "
+            + peers.group()
+            + " did not open an earlier subscription within "
+            + timeout.toMillis()
+            + " ms, so the command was not sent. It had no effect, and you can repeat it. "
+            + peers.closedReason().orElse(""),
+        Optional.empty());
+  }
+
+  private <R> CompletionStage<R> sendCommand(Command<R> command, Optional<Duration> timeout) {
+    return this.<R, R>send(
+        replyTo -> new TimedPropose(new RaftClientRequest.Propose<>(command, replyTo), timeout),
+        timeout,
+        Function.identity());
   }
 
   public <R, A> CompletionStage<A> read(

@@ -71,6 +71,10 @@ public final class SubscriptionRegistry implements Extension {
     order.run(group, () -> opened);
   }
 
+  boolean holdsCommands(String group) {
+    return !order.isIdle(group);
+  }
+
   /** Like {@link #whenOpen}, but fails with {@code Overloaded} if too many commands are delayed. */
   public <R> CompletionStage<R> proposeWhenOpen(
       String group, int maxDelayed, Supplier<CompletionStage<R>> send) {
