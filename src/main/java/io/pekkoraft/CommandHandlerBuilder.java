@@ -1,6 +1,7 @@
 package io.pekkoraft;
 
 import io.pekkoraft.internal.core.common.util.HandlersByType;
+import io.pekkoraft.internal.core.common.util.PartialHandler;
 import java.util.function.BiFunction;
 
 /**
@@ -69,7 +70,19 @@ public final class CommandHandlerBuilder<State> {
    *     RaftException.CommandFailed}
    */
   public CommandHandler<State> build() {
-    var handlersCopy = handlers.copy();
-    return (context, state, command) -> handlersCopy.of(command).handle(context, state, command);
+    return new Built<>(handlers.copy());
+  }
+
+  private record Built<State>(HandlersByType<CommandHandler<State>> handlers)
+      implements CommandHandler<State>, PartialHandler {
+    @Override
+    public Effect<?, State> handle(CommandContext context, State state, Command<?> command) {
+      return handlers.of(command).handle(context, state, command);
+    }
+
+    @Override
+    public boolean supports(Object command) {
+      return handlers.supports(command);
+    }
   }
 }

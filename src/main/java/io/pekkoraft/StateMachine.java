@@ -69,6 +69,18 @@ public abstract class StateMachine<State> {
   }
 
   /**
+   * Returns true if a query may run on another thread while a command is applied, so that a slow
+   * query does not delay the commands. The default is false, and the result must be a constant.
+   *
+   * <p>Return true only if no handler changes the state in place, and if every other object that
+   * both handlers use, such as a cache in a field, is thread-safe. The result has no effect if
+   * {@link SnapshotFormat#freeze} copies the state.
+   */
+  public boolean allowsConcurrentQueries() {
+    return false;
+  }
+
+  /**
    * Returns the version of this state machine's rules, starting at 1. The result must be a
    * constant. Raise the version when a release of the application changes what a command does.
    *

@@ -2,11 +2,8 @@ package io.pekkoraft.testkit;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
-import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
@@ -72,56 +69,6 @@ final class DeterministicJdk {
     }
     var original = (ForkJoinPool) callUnsafe("getObject", base, offset);
     callUnsafe("putObjectVolatile", base, offset, new RoutingPool(original));
-  }
-
-  /**
-   * The replacement for the default pool of {@code CompletableFuture}. It must be a {@code
-   * ForkJoinPool}, because {@code CompletableFuture} also schedules its timeouts on that pool.
-   */
-  private static final class RoutingPool extends ForkJoinPool {
-    private final ForkJoinPool original;
-
-    RoutingPool(ForkJoinPool original) {
-      this.original = original;
-    }
-
-    @Override
-    public void execute(Runnable task) {
-      var node = World.currentNode();
-      if (node == null) {
-        original.execute(task);
-      } else {
-        node.execute(task);
-      }
-    }
-
-    @Override
-    public ForkJoinTask<?> submit(Runnable task) {
-      return original.submit(task);
-    }
-
-    @Override
-    public <T> ForkJoinTask<T> submit(Runnable task, T result) {
-      return original.submit(task, result);
-    }
-
-    @Override
-    public <T> ForkJoinTask<T> submit(Callable<T> task) {
-      return original.submit(task);
-    }
-
-    // Like the common pool, this pool cannot be shut down, which would fail all later timeouts.
-
-    @Override
-    public void shutdown() {}
-
-    @Override
-    public List<Runnable> shutdownNow() {
-      return List.of();
-    }
-
-    @Override
-    public void close() {}
   }
 
   static Field field(Class<?> type, String name) {

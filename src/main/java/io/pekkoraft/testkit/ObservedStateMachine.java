@@ -181,6 +181,11 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   @Override
+  public boolean allowsConcurrentQueries() {
+    return machine.allowsConcurrentQueries();
+  }
+
+  @Override
   public CommandHandler<ObservedState<S>> commandHandler() {
     var handler = machine.commandHandler();
     return (context, observed, command) -> {

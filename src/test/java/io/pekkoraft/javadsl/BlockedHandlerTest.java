@@ -22,11 +22,13 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.protocol.ClientMessage.Read;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +64,7 @@ class BlockedHandlerTest {
               .withFallback(ConfigFactory.load("long-timeouts.conf")));
 
   private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private final CompletableFuture<Void> othersBlock = new CompletableFuture<>();
   private final AtomicInteger blockedCalls = new AtomicInteger();
   private final AtomicInteger emptyStates = new AtomicInteger();
   private final Set<String> threads = ConcurrentHashMap.newKeySet();
@@ -107,6 +110,42 @@ class BlockedHandlerTest {
         return sum;
       };
     }
+
+    @Override
+    public boolean allowsConcurrentQueries() {
+      return true;
+    }
+  }
+
+  /** Has an immutable state, but its handlers share a buffer that is not thread-safe. */
+  private class SharedBuffer extends StateMachine<Long> {
+    private final StringBuilder buffer = new StringBuilder();
+
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return (_, sum, command) -> {
+        buffer.setLength(0);
+        buffer.append(sum + 1);
+        if (command instanceof Block) {
+          block(false);
+        }
+        var next = Long.parseLong(buffer.toString());
+        return Effect().persist(next).thenReply(next);
+      };
+    }
+
+    @Override
+    public QueryHandler<Long> queryHandler() {
+      return (sum, _) -> {
+        buffer.setLength(0);
+        return Long.parseLong(buffer.append(sum).toString());
+      };
+    }
   }
 
   /** Changes its state in place, so that a query beside a command would see half of that. */
@@ -133,6 +172,11 @@ class BlockedHandlerTest {
     }
 
     @Override
+    public boolean allowsConcurrentQueries() {
+      return true;
+    }
+
+    @Override
     public SnapshotFormat<AtomicLong> snapshotFormat(Serialization serialization) {
       return new SnapshotFormat<>() {
         @Override
@@ -154,8 +198,49 @@ class BlockedHandlerTest {
     }
   }
 
+  record Unbound() implements Command<Long> {}
+
+  /**
+   * {@link Block} blocks on two peers. It then starts a timer without a serializer on the peer that
+   * has answered a {@link Scan}.
+   */
+  private class FailsOnOnePeer extends StateMachine<Long> {
+    private boolean hasScanned;
+
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return (_, sum, command) -> {
+        if (command instanceof Block) {
+          if (hasScanned) {
+            othersBlock.join();
+            return Effect()
+                .persist(sum + 1)
+                .thenStartTimer("faulty", Duration.ofHours(1), new Unbound())
+                .thenReply(sum + 1);
+          }
+          block(false);
+        }
+        return Effect().persist(sum + 1).thenReply(sum + 1);
+      };
+    }
+
+    @Override
+    public QueryHandler<Long> queryHandler() {
+      return (sum, query) -> {
+        hasScanned |= query instanceof Scan;
+        return sum;
+      };
+    }
+  }
+
   @AfterEach
   void release() {
+    othersBlock.complete(null);
     released.complete(null);
   }
 
@@ -246,6 +331,60 @@ class BlockedHandlerTest {
     assertThat(await(read)).isEqualTo(4);
     assertThat(await(write)).isEqualTo(4);
     assertThat(threads).noneMatch(name -> name.contains("pekko-raft.dispatcher"));
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("by default a query waits for the running command, with which it may share objects")
+  void sharedHelper() throws Exception {
+    var group = RaftGroup.spawn(KIT.system(), "shared", Set.of(P1), SharedBuffer::new);
+    await(group.propose(new Add(1)));
+    var index = await(group.readWithIndex(new Get())).index();
+    var write = group.propose(new Block(false));
+    awaitUntil(() -> blockedCalls.get() == 1);
+
+    var read = group.read(new Get(), ReadConsistency.atLeast(index));
+    awaitUntil(() -> !problems(group, Problem.Kind.SLOW_HANDLER).isEmpty());
+    released.complete(null);
+
+    assertThat(await(write)).isEqualTo(2);
+    assertThat(await(read)).isEqualTo(2);
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("a follower discards a command that the group skips while its handler is running")
+  void skipDuringBatch() throws Exception {
+    var group = RaftGroup.spawn(KIT.system(), "skipping", THREE, FailsOnOnePeer::new);
+    var admin = group.admin();
+    await(group.propose(new Add(1)));
+    await(group.read(new Scan()));
+    var leader = await(admin.leader()).orElseThrow().id();
+    var follower = THREE.stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
+    var write = group.propose(new Block(false));
+    awaitUntil(() -> blockedCalls.get() == 2);
+
+    othersBlock.complete(null);
+    assertThatThrownBy(() -> await(write)).hasMessageContaining("had no effect");
+    var skip = await(admin.status(leader)).orElseThrow().lastIndex();
+    for (var peer : THREE) {
+      awaitUntil(() -> await(admin.status(peer)).orElseThrow().commitIndex().isAtLeast(skip));
+    }
+    released.complete(null);
+
+    // The follower restarts, which can drop a request for its status.
+    awaitUntil(() ->
+        await(admin.groupPeers().status(follower, Duration.ofSeconds(1)))
+            .filter(it -> it.lastApplied().isAtLeast(skip))
+            .isPresent());
+    var sum =
+        admin
+            .groupPeers()
+            .<Long>ask(
+                follower,
+                replyTo -> new Read<>(new Get(), ReadConsistency.atLeast(skip), replyTo),
+                Duration.ofMinutes(1));
+    assertThat(await(sum)).isEqualTo(1);
     await(group.stop());
   }
 

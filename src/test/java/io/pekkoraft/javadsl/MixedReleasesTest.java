@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
@@ -14,12 +15,15 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.SumMachine;
+import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.DisplayName;
@@ -47,6 +51,16 @@ class MixedReleasesTest {
       public class Commands {
         public sealed interface Op {}
         public record Put(Color color) implements Op {}
+        @com.fasterxml.jackson.annotation.JsonTypeInfo(
+            use = com.fasterxml.jackson.annotation.JsonTypeInfo.Id.CLASS)
+        public interface Plugin {}
+        public record Paint(Color color) implements Plugin {}
+        public record Run(java.util.List<Plugin> plugins)
+            implements Command<Long>, CborSerializable {}
+        static Run run(Plugin plugin) { return new Run(java.util.List.of(plugin)); }
+        public record Wait(int millis) implements Plugin {}
+        public static Object knownPlugin() { return run(new Wait(1)); }
+        public static Object knownPaint() { return run(new Paint(Color.RED)); }
         public record Txn(java.util.List<Op> ops) implements Command<Long>, CborSerializable {}
         static Txn txn(Op op) { return new Txn(java.util.List.of(op)); }
         public static Object known() { return txn(new Put(Color.RED)); }
@@ -59,6 +73,9 @@ class MixedReleasesTest {
         public enum Color { RED, BLUE }
         public record Move() implements Op {}
         public record Touch() implements Command<Long>, CborSerializable {}
+        public record Print(int pages) implements Plugin {}
+        public static Object newPlugin() { return run(new Print(1)); }
+        public static Object newPaint() { return run(new Paint(Color.BLUE)); }
         public static Object newConstant() { return txn(new Put(Color.BLUE)); }
         public static Object newSubtype() { return txn(new Move()); }
         public static Object newClass() { return new Touch(); }
@@ -93,8 +110,10 @@ class MixedReleasesTest {
       var client = RaftClient.start(group);
 
       var count = 0L;
-      for (var name : List.of("newConstant", "newSubtype", "newClass")) {
-        assertThat(await(client.propose(command(newer, "known")))).isEqualTo(++count);
+      for (var name : List.of("newConstant", "newSubtype", "newClass", "newPlugin", "newPaint")) {
+        for (var known : List.of("known", "knownPlugin", "knownPaint")) {
+          assertThat(await(client.propose(command(newer, known)))).isEqualTo(++count);
+        }
         assertThatThrownBy(() -> await(client.propose(command(newer, name))), name)
             .hasCauseInstanceOf(CommandRefused.class)
             .hasMessageContaining("[old]");
@@ -102,6 +121,56 @@ class MixedReleasesTest {
 
       await(group.admin().changeMembership(await(group.admin().members()).change().remove("old")));
       assertThat(await(client.propose(command(newer, "newSubtype")))).isEqualTo(count + 1);
+    }
+  }
+
+  record Touch() implements Command<Long>, CborSerializable {}
+
+  /** Both releases have the class {@link Touch}, but only one has a handler for it. */
+  private static final class Touchable extends StateMachine<Long> {
+    private final boolean handlesTouch;
+
+    Touchable(boolean handlesTouch) {
+      this.handlesTouch = handlesTouch;
+    }
+
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      var builder =
+          newCommandHandlerBuilder()
+              .onCommand(
+                  SumMachine.Add.class, (count, _) -> Effect().persist(count).thenReply(count));
+      if (handlesTouch) {
+        builder.onCommand(Touch.class, (count, _) -> Effect().persist(count + 1).thenReply(count));
+      }
+      return builder.build();
+    }
+  }
+
+  @Test
+  @DisplayName("a command is refused if only the leader, or only a follower, has a handler for it")
+  void handlerOnOneMember() throws Exception {
+    try (var nodes = new ConnectedNodes(SETTINGS)) {
+      var leader = PeerId.of("new");
+      nodes.start(leader, FreePorts.next());
+      nodes.start(PeerId.of("old"), FreePorts.next());
+      for (var onLeader : List.of(true, false)) {
+        var group = spawn(nodes, "new", "touch-" + onLeader, () -> new Touchable(onLeader));
+        spawn(nodes, "old", "touch-" + onLeader, () -> new Touchable(!onLeader));
+        awaitUntil(
+            () -> await(group.admin().leader()).map(it -> it.id()).equals(Optional.of(leader)));
+        var client = RaftClient.start(group);
+
+        assertThatThrownBy(() -> await(client.propose(new Touch())))
+            .hasCauseInstanceOf(CommandRefused.class)
+            .hasMessageContainingAll("[old]", "handler");
+        assertThat(await(client.propose(new SumMachine.Add(1)))).isZero();
+      }
     }
   }
 
@@ -117,14 +186,14 @@ class MixedReleasesTest {
   }
 
   private static RaftGroup spawn(ConnectedNodes nodes, String id) {
+    return spawn(nodes, id, "shop", Counter::new);
+  }
+
+  private static RaftGroup spawn(
+      ConnectedNodes nodes, String id, String group, Supplier<StateMachine<?>> machine) {
     var system = nodes.system(id);
     return RaftGroup.spawn(
-        system,
-        "shop",
-        PeerId.of(id),
-        nodes.addresses(),
-        Counter::new,
-        RaftSettings.create(system));
+        system, group, PeerId.of(id), nodes.addresses(), machine, RaftSettings.create(system));
   }
 
   @SuppressWarnings("unchecked")
@@ -137,8 +206,17 @@ class MixedReleasesTest {
     Files.writeString(source, BOTH_RELEASES + rest);
     var library =
         Path.of(CborSerializable.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    var jackson =
+        Path.of(JsonTypeInfo.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     var options =
-        Stream.of("-proc:none", "-cp", library, "-d", directory, source).map(Object::toString);
+        Stream.of(
+                "-proc:none",
+                "-cp",
+                library + File.pathSeparator + jackson,
+                "-d",
+                directory,
+                source)
+            .map(Object::toString);
     var compiler = ToolProvider.getSystemJavaCompiler();
     assertThat(compiler.run(null, null, null, options.toArray(String[]::new))).isZero();
     return new URLClassLoader(

@@ -1,6 +1,7 @@
 package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.internal.core.raft.persistence.PeerPersistence.persistenceId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
@@ -9,6 +10,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
+import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +36,37 @@ class RepeatedDeletionTest {
       await(client.delete());
 
       assertThat(ofOtherNode).exists();
+    }
+  }
+
+  @Test
+  @DisplayName("a node that knows no addresses spares other nodes' peers in a shared journal")
+  void sharedJournal(@TempDir Path directory) throws Exception {
+    var plugin = PersistenceTestKitPlugin.PluginId();
+    var journal =
+        """
+        %1$s.class = %2$s
+        %1$s.replay-filter.mode = fail
+        pekko-raft.wal.journal-plugin-id = %1$s
+        """
+            .formatted(plugin, PersistenceTestKitPlugin.class.getName());
+    try (var nodes = new OnePortNodes(directory, journal)) {
+      var system = nodes.start("p1", OnePortNodes.freeAddress(), "");
+      var database = PersistenceTestKit.create(system);
+      var peers = PeerId.setOf("p1", "p2");
+      var group = RaftGroup.spawn(system, "sum", peers, SumMachine::new);
+      await(group.propose(new SumMachine.Add(1)));
+      await(group.stop());
+      // Only the journal of p2 remains visible, as if that peer ran on another node.
+      try (var files = Files.walk(directory)) {
+        var ofP2 = files.filter(it -> it.endsWith("sum/p2")).findAny().orElseThrow();
+        Files.move(ofP2, directory.resolve("other-node"));
+      }
+
+      await(RaftGroup.of(system, "sum", peers).delete());
+
+      assertThat(database.persistedInStorage(persistenceId("sum", PeerId.of("p1")))).isEmpty();
+      assertThat(database.persistedInStorage(persistenceId("sum", PeerId.of("p2")))).isNotEmpty();
     }
   }
 }

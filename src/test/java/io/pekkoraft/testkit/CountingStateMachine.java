@@ -62,4 +62,9 @@ public final class CountingStateMachine extends StateMachine<Integer> {
   public QueryHandler<Integer> queryHandler() {
     return (count, query) -> count;
   }
+
+  @Override
+  public boolean allowsConcurrentQueries() {
+    return true;
+  }
 }

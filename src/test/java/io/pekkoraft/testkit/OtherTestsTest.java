@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.SumMachine;
+import java.lang.reflect.Modifier;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ForkJoinPool;
@@ -48,5 +49,21 @@ class OtherTestsTest {
     executor.close();
     var late = new CompletableFuture<String>().completeOnTimeout("late", 1, TimeUnit.MILLISECONDS);
     assertThat(await(late)).isEqualTo("late");
+  }
+
+  @Test
+  @DisplayName("the default executor of futures has no method that bypasses the common pool")
+  void everyMethod() throws Exception {
+    simulate();
+    var executor = (ForkJoinPool) new CompletableFuture<>().defaultExecutor();
+
+    assertThat(executor.getClass().getMethods())
+        .filteredOn(it -> !Modifier.isStatic(it.getModifiers()) && !it.isBridge())
+        .noneMatch(it -> it.getDeclaringClass() == ForkJoinPool.class);
+    assertThat(executor.getParallelism()).isEqualTo(ForkJoinPool.commonPool().getParallelism());
+    var ofTask = new CompletableFuture<ForkJoinPool>();
+    var _ =
+        executor.schedule(() -> ofTask.complete(ForkJoinTask.getPool()), 1, TimeUnit.MILLISECONDS);
+    assertThat(await(ofTask)).isSameAs(ForkJoinPool.commonPool());
   }
 }

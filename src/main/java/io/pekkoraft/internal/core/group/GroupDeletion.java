@@ -7,6 +7,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.NodeAddress;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
@@ -103,6 +104,11 @@ public final class GroupDeletion {
    */
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);
+    // A node that has restarted knows no addresses, so a name does not show whose journal it is.
+    // The node's own peers have a snapshot directory from their first start.
+    if (!PeerStorage.usesEmbeddedJournal(settings) && NodeAddress.of(system).hasGlobalScope()) {
+      peers.removeIf(peer -> !NodeAddress.of(system).equals(listedNodes.get(peer)));
+    }
     peers.addAll(PeerStorage.peersWithSnapshots(group, settings));
     // Exclude the peers that are located on other nodes. Several nodes may keep their journals in
     // one shared database, so this node could otherwise erase the journals of those peers.

@@ -36,6 +36,7 @@ final class StateSchema {
   private final long shape;
   private boolean isImmutable = true;
   private boolean mayHideLists;
+  private boolean isOpen;
 
   private StateSchema(JavaType root, @Nullable ObjectMapper mapper) {
     add(root, mapper);
@@ -76,6 +77,11 @@ final class StateSchema {
     return mayHideLists;
   }
 
+  /** Returns true if a value may contain instances of classes that no declaration mentions. */
+  boolean isOpen() {
+    return isOpen;
+  }
+
   @Nullable ClassLayout declaredLayoutOf(Class<?> type) {
     return declared.get(type);
   }
@@ -86,6 +92,8 @@ final class StateSchema {
 
   private void add(JavaType type, @Nullable ObjectMapper mapper) {
     Class<?> raw = type.getRawClass();
+    isOpen |=
+        !(type.isContainerType() || type.isReferenceType() || type.isFinal() || raw.isSealed());
     mayHideLists |=
         !DigestGenerator.isSequence(raw)
             && (Queue.class.isAssignableFrom(raw)

@@ -46,6 +46,10 @@ public final class HandlersByType<Handler> {
     }
   }
 
+  public boolean supports(Object message) {
+    return handlers.keySet().stream().anyMatch(type -> type.isInstance(message));
+  }
+
   /**
    * Returns the handler for a command or query.
    *

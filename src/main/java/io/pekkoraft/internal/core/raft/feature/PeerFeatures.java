@@ -190,7 +190,7 @@ public final class PeerFeatures {
             polls,
             versionMismatch,
             new ReadabilityReplies(
-                state, peer.outbox(), context.codec(), peer.applier()::isOutdated),
+                state, peer.outbox(), peer.applier(), peer.applier()::isOutdated),
             heldFormat,
             stopSnapshot,
             slowHandlers,

@@ -106,13 +106,13 @@ public final class LeaderCommands {
       var encoded = admission.encode(command);
       // Only the application's commands are read back. All members can read the library's own.
       var copy = encoded.readBack();
-      if (copy == null || readability.passes(encoded.bytes(), copy.getClass())) {
+      if (copy == null || readability.passes(encoded.bytes(), copy)) {
         appendEncoded(request, encoded, newEntry, reply);
       } else {
         readability.requireCapacityFor(encoded.bytes().size());
         readability.hold(
             encoded.bytes(),
-            copy.getClass(),
+            copy,
             refusal ->
                 refusal.ifPresentOrElse(
                     it -> refuse(request, it),

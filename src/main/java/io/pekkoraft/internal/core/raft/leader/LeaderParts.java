@@ -57,13 +57,7 @@ public record LeaderParts(
             replicator,
             successors);
     var readability =
-        new ReadabilityCheck(
-            context,
-            state,
-            outbox,
-            contact,
-            replicator.followers(),
-            () -> applier.runtime().formatVersion());
+        new ReadabilityCheck(context, state, outbox, contact, replicator.followers(), applier);
     var commands =
         new LeaderCommands(
             context,

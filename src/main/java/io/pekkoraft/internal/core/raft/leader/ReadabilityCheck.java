@@ -7,6 +7,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
@@ -16,6 +17,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityRequest;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandShape;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,13 +34,14 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a command out of the log if another member cannot deserialize it. During a rolling
  * deployment, the leader may know a command class, a subtype or an enum constant that its followers
- * lack. They would stop applying at such a command, and after a rollback no peer could apply it.
+ * lack. They would stop applying at such a command, and after a rollback no peer could apply it. A
+ * command is also refused if only some members have a handler for it, because their states would
+ * diverge.
  *
  * <p>The leader therefore holds the first command of each class, and asks the members on other
  * nodes to deserialize it. Each replies with a hash of its own declaration of the class. If all
@@ -61,7 +64,7 @@ public final class ReadabilityCheck implements PeerFeature {
   private final Outbox outbox;
   private final LeaderContact leaderContact;
   private final FollowerTracker followers;
-  private final IntSupplier appliedFormat;
+  private final ApplierView applier;
   private boolean hasFormatInLog;
 
   private final Set<Kind> cleared = new LinkedHashSet<>();
@@ -80,8 +83,9 @@ public final class ReadabilityCheck implements PeerFeature {
    * Identifies a class of commands.
    *
    * @param type distinguishes classes that share a manifest; null if it is unknown
+   * @param undeclared the classes in the command that the declaration of {@code type} lacks
    */
-  private record Kind(Bytes header, @Nullable Class<?> type) {}
+  private record Kind(Bytes header, @Nullable Class<?> type, Set<Class<?>> undeclared) {}
 
   private static final class Held {
     final Bytes payload;
@@ -110,24 +114,24 @@ public final class ReadabilityCheck implements PeerFeature {
       Outbox outbox,
       LeaderContact leaderContact,
       FollowerTracker followers,
-      IntSupplier appliedFormat) {
+      ApplierView applier) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;
     this.leaderContact = leaderContact;
     this.followers = followers;
-    this.appliedFormat = appliedFormat;
+    this.applier = applier;
   }
 
   /** Returns true if a command may be appended at once, without a call of {@link #hold}. */
-  public boolean passes(Bytes payload, @Nullable Class<?> type) {
+  public boolean passes(Bytes payload, @Nullable Object command) {
     if (!held.isEmpty()) {
       return false;
     }
-    if (!hasFormatInLog && appliedFormat.getAsInt() < FormatVersions.OF_0_5_0) {
+    if (!hasFormatInLog && applier.runtime().formatVersion() < FormatVersions.OF_0_5_0) {
       return true;
     }
-    var kind = new Kind(context.codec().headerOf(payload), type);
+    var kind = kindOf(payload, command);
     if (cleared.contains(kind)) {
       return true;
     }
@@ -136,6 +140,13 @@ public final class ReadabilityCheck implements PeerFeature {
       return true;
     }
     return false;
+  }
+
+  private Kind kindOf(Bytes payload, @Nullable Object command) {
+    var header = context.codec().headerOf(payload);
+    return command == null
+        ? new Kind(header, null, Set.of())
+        : new Kind(header, command.getClass(), context.codec().undeclaredTypesIn(command));
   }
 
   /** Applies the limits on pending commands to the commands that are held. */
@@ -156,8 +167,8 @@ public final class ReadabilityCheck implements PeerFeature {
    * @param onDecided receives the reason to reject the command, or empty if it may be appended
    */
   public void hold(
-      Bytes payload, @Nullable Class<?> type, Consumer<Optional<RaftException>> onDecided) {
-    held.addLast(new Held(payload, new Kind(context.codec().headerOf(payload), type), onDecided));
+      Bytes payload, @Nullable Object command, Consumer<Optional<RaftException>> onDecided) {
+    held.addLast(new Held(payload, kindOf(payload, command), onDecided));
     heldBytes += payload.size();
     if (poll == null) {
       advance();
@@ -265,7 +276,7 @@ public final class ReadabilityCheck implements PeerFeature {
         break;
       }
       if (needsPoll(command)) {
-        var shape = context.codec().shapeOf(command.payload);
+        var shape = applier.shapeOf(command.payload);
         // If the leader itself cannot read a timer's command, the entry must reach the log, where
         // the failure is reported and an operator can skip it.
         command.isDecided = shape.isEmpty();
@@ -301,17 +312,23 @@ public final class ReadabilityCheck implements PeerFeature {
         continue;
       }
       var unable = new TreeSet<PeerId>();
+      var disagreeing = new TreeSet<PeerId>();
+      var hasHandler = CommandShape.hasHandler(command.ownShape);
       var isSameEverywhere = true;
       for (var reply : replies.entrySet()) {
         var shape = reply.getValue().get(i);
         isSameEverywhere &= shape.equals(Optional.of(command.ownShape));
         if (shape.isEmpty()) {
           unable.add(reply.getKey());
+        } else if (CommandShape.hasHandler(shape.get()) != hasHandler) {
+          disagreeing.add(reply.getKey());
         }
       }
       command.isDecided = true;
       if (!unable.isEmpty()) {
         command.refusal = Optional.of(refusal(command.kind.type(), unable));
+      } else if (!disagreeing.isEmpty()) {
+        command.refusal = Optional.of(handlerRefusal(command.kind.type(), disagreeing, hasHandler));
       } else if (isSameEverywhere) {
         clear(command.kind);
       }
@@ -322,7 +339,7 @@ public final class ReadabilityCheck implements PeerFeature {
     if (cleared.size() == MAX_CLEARED) {
       cleared.clear();
     }
-    cleared.add(new Kind(Bytes.wrap(kind.header().toArray()), kind.type()));
+    cleared.add(new Kind(Bytes.wrap(kind.header().toArray()), kind.type(), kind.undeclared()));
   }
 
   private CommandRefused refusal(@Nullable Class<?> type, SortedSet<PeerId> unable) {
@@ -338,6 +355,22 @@ public final class ReadabilityCheck implements PeerFeature {
             + " constant in it. Deploy the release of the leader, "
             + state.id()
             + ", on their nodes.");
+  }
+
+  private CommandRefused handlerRefusal(
+      @Nullable Class<?> type, SortedSet<PeerId> members, boolean leaderHasHandler) {
+    return new CommandRefused(
+        CommandRefused.Reason.NOT_SERIALIZABLE,
+        "The members "
+            + members
+            + " of group "
+            + state.group()
+            + (leaderHasHandler ? " have no" : " have a")
+            + " handler for the command"
+            + (type == null ? "" : " " + type.getName())
+            + ", unlike the leader, "
+            + state.id()
+            + ". Deploy the same release of the application on all nodes.");
   }
 
   private SortedSet<PeerId> missingFrom(Poll current) {

@@ -4,6 +4,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Query;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.core.common.handler.HandlerActors;
+import io.pekkoraft.internal.core.common.util.ApplicationCode;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
@@ -28,6 +30,7 @@ public final class ApplierView {
   private final SnapshotFormat<Object> format;
   private final Applier<?> applier;
   private final DecodedCommands decoded;
+  private final boolean allowsConcurrentQueries;
 
   private LogIndex lastApplied = LogIndex.ZERO;
   private LogIndex lastChanged = LogIndex.ZERO;
@@ -62,11 +65,13 @@ public final class ApplierView {
     this.applier = new Applier<>(setup.machine(), setup.codec(), setup::isChangedInPlace, monitor);
     this.decoded = handlers.isInPlace() ? applier.decoded() : new DecodedCommands();
     this.machineState = applier.machineState();
+    this.allowsConcurrentQueries = ApplicationCode.call(setup.machine()::allowsConcurrentQueries);
     // This first use of the format also fails the start if the format is faulty.
     this.mayBeImmutable =
         !handlers.isInPlace()
             && !Applier.isChangedInPlace(format, machineState)
-            && setup.diskState().isEmpty();
+            && setup.diskState().isEmpty()
+            && allowsConcurrentQueries;
   }
 
   /** Creates the applier with the empty state, and passes its view to {@code then}. */
@@ -124,6 +129,10 @@ public final class ApplierView {
     return runtime.version() < oldestVersion();
   }
 
+  public Optional<Long> shapeOf(Bytes payload) {
+    return applier.shapeOf(payload);
+  }
+
   public MutationCheck mutations() {
     return monitor;
   }
@@ -150,6 +159,10 @@ public final class ApplierView {
     return knownImmutable.isPresent()
         && knownImmutable.get() == machineState
         && monitor.found().isEmpty();
+  }
+
+  boolean allowsConcurrentQueries() {
+    return allowsConcurrentQueries;
   }
 
   // Work on the state.

@@ -27,8 +27,8 @@ import org.apache.pekko.pattern.StatusReply;
  * (thesis §6.4), and then calls {@link #answer}.
  *
  * <p>The query handlers run in the peer's {@code HandlerActors}, one {@link QueryBatch} at a time.
- * An immutable state is queried beside the commands, and any other state between two batches of
- * commands.
+ * Queries run between two batches of commands, because the handlers may share objects that are not
+ * thread-safe. If the state machine allows it, an immutable state is queried beside the commands.
  */
 public final class ReadReplies {
   private final PeerContext context;
@@ -158,7 +158,8 @@ public final class ReadReplies {
       return;
     }
     isBatchPending = true;
-    if (applier.isStateImmutable() || context.storedState().isPresent()) {
+    if (applier.isStateImmutable()
+        || (context.storedState().isPresent() && applier.allowsConcurrentQueries())) {
       startBatch(applier.handlers().queries());
     } else {
       applier.whenIdle(() -> startBatch(applier.handlers().commands()));

@@ -5,6 +5,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.digest.StateDigest;
+import io.pekkoraft.internal.core.common.digest.UndeclaredTypes;
 import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
@@ -12,7 +13,9 @@ import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.PartialHandler;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandShape;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.pattern.StatusReply;
@@ -30,7 +34,8 @@ import org.apache.pekko.serialization.Serializers;
 /**
  * Converts the application's objects, such as commands, queries and results, to and from bytes with
  * Pekko Serialization. Each non-empty payload includes the serializer id and the manifest, so that
- * it can be decoded on another node or after a restart. Not thread-safe.
+ * it can be decoded on another node or after a restart. Thread-safe, because a peer shares its
+ * codec with its handler actors.
  *
  * <pre>
  *   payload := serializer id (4 bytes)
@@ -47,6 +52,7 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   private final Serialization serialization;
   private final Deserializer deserializer;
+  private final UndeclaredTypes undeclared;
   private final boolean isRelease030;
   private final ManifestCache manifests = new ManifestCache();
 
@@ -77,6 +83,7 @@ public final class PekkoCommandCodec implements CommandCodec {
   private PekkoCommandCodec(Serialization serialization, boolean isRelease030) {
     this.serialization = serialization;
     this.deserializer = Deserializer.of(serialization);
+    this.undeclared = new UndeclaredTypes(serialization);
     this.isRelease030 = isRelease030;
   }
 
@@ -120,17 +127,29 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   @Override
-  public Optional<Long> shapeOf(Bytes payload) {
+  public Optional<Long> shapeOf(Bytes payload, PartialHandler handler) {
     try {
-      return Optional.of(decode(payload)).filter(Command.class::isInstance).map(this::shapeOfClass);
+      return Optional.of(decode(payload))
+          .filter(Command.class::isInstance)
+          .map(command -> CommandShape.of(shapeOfClass(command), handler.supports(command)));
     } catch (ApplicationFailure e) {
       return Optional.empty();
     }
   }
 
+  @Override
+  public Set<Class<?>> undeclaredTypesIn(Object command) {
+    try {
+      return ApplicationCode.call(() -> undeclared.in(command));
+    } catch (ApplicationFailure e) {
+      return Set.of(); // A class that resists reflection is readable all the same.
+    }
+  }
+
   private long shapeOfClass(Object command) {
     try {
-      return ApplicationCode.call(() -> StateDigest.shapeOf(serialization, command));
+      return ApplicationCode.call(
+          () -> StateDigest.shapeOf(serialization, command) + undeclared.shapeIn(command));
     } catch (ApplicationFailure e) {
       // A class that resists reflection, or that has lost its binding, is readable all the same.
       return 0;
@@ -341,7 +360,8 @@ public final class PekkoCommandCodec implements CommandCodec {
 
     private record Manifest(byte[] bytes, String text) {}
 
-    private final List<Manifest> cached = new ArrayList<>();
+    /** Replaced as a whole. A lost update only causes another miss. */
+    private volatile List<Manifest> cached = List.of();
 
     String decode(byte[] bytes) {
       for (var manifest : cached) {
@@ -349,11 +369,13 @@ public final class PekkoCommandCodec implements CommandCodec {
           return manifest.text();
         }
       }
-      if (cached.size() == MAX_CACHED) {
-        cached.remove(0);
+      var next = new ArrayList<>(cached);
+      if (next.size() == MAX_CACHED) {
+        next.removeFirst();
       }
       var manifest = new Manifest(bytes, new String(bytes, StandardCharsets.UTF_8));
-      cached.add(manifest);
+      next.add(manifest);
+      cached = next;
       return manifest.text();
     }
   }

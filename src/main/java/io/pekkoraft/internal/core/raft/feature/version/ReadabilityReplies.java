@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.core.raft.feature.version;
 
 import io.pekkoraft.internal.core.raft.leader.ReadabilityCheck;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadabilityRequest;
-import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
  *     nothing, and must not keep the other members from using that version's commands
  */
 public record ReadabilityReplies(
-    PeerState state, Outbox outbox, CommandCodec codec, BooleanSupplier isOutdated)
+    PeerState state, Outbox outbox, ApplierView applier, BooleanSupplier isOutdated)
     implements PeerFeature {
   @Override
   public void addHandlers(Handlers handlers) {
@@ -29,7 +29,7 @@ public record ReadabilityReplies(
     List<Optional<Long>> shapes =
         isOutdated.getAsBoolean()
             ? List.of()
-            : request.commands().stream().map(codec::shapeOf).toList();
+            : request.commands().stream().map(applier::shapeOf).toList();
     outbox.sendNow(
         request.from(), new ReadabilityReply(state.id(), state.term(), request.number(), shapes));
   }

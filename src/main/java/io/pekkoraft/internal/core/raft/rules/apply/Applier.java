@@ -17,6 +17,7 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.LegacyRules;
+import io.pekkoraft.internal.core.common.util.PartialHandler;
 import io.pekkoraft.internal.core.raft.rules.log.CommittedEntries;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
@@ -57,6 +58,7 @@ import java.util.function.UnaryOperator;
 public final class Applier<State> {
   private final CommandHandler<State> commandHandler;
   private final QueryHandler<State> queryHandler;
+  private final PartialHandler supported;
   private final MutationCheck mutations;
   private final CommandCodec codec;
   private final CommandCodec legacyCodec;
@@ -112,6 +114,7 @@ public final class Applier<State> {
             mutations.call(before, command, () -> commands.handle(context, before, command));
     this.queryHandler =
         (current, query) -> mutations.call(current, query, () -> queries.answer(current, query));
+    this.supported = commands instanceof PartialHandler partial ? partial : _ -> true;
     this.mutations = mutations;
     this.codec = codec;
     this.legacyCodec = codec.asInRelease030();
@@ -255,6 +258,11 @@ public final class Applier<State> {
         freeze.apply(state),
         sessions().encode(),
         runtime);
+  }
+
+  /** Returns the {@link CommandShape} of a command, or empty if it is unreadable. Thread-safe. */
+  public Optional<Long> shapeOf(Bytes payload) {
+    return codec.shapeOf(payload, supported);
   }
 
   public MutationCheck mutations() {

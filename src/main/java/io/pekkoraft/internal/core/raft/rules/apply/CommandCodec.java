@@ -2,7 +2,9 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.PartialHandler;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,14 +88,18 @@ public interface CommandCodec {
     return Bytes.EMPTY;
   }
 
+  /** Returns the classes in a command that the declaration of its class does not mention. */
+  default Set<Class<?>> undeclaredTypesIn(Object command) {
+    return Set.of();
+  }
+
   /**
-   * Returns a hash of the declaration of a serialized command's class, including the enum constants
-   * and subtypes that the command may contain, or empty if the command cannot be deserialized.
+   * Returns the {@link CommandShape} of a serialized command, or empty if the command cannot be
+   * deserialized.
    */
-  default Optional<Long> shapeOf(Bytes payload) {
+  default Optional<Long> shapeOf(Bytes payload, PartialHandler handler) {
     try {
-      decode(payload);
-      return Optional.of(0L);
+      return Optional.of(CommandShape.of(0, handler.supports(decode(payload))));
     } catch (ApplicationFailure e) {
       return Optional.empty();
     }
