@@ -396,20 +396,21 @@ class TcpTransportTest {
     }
     assertThat(b.received).doesNotContain(n1.ping(99), client.ping(99));
 
-    b.malformed.clear();
+    // The outsiders keep reconnecting to b, so its next report could be about them.
+    var c = new Node(FreePorts.next(), certificates.settings("b"));
     var context = certificates.of("eve").context();
     try (var socket =
-        context.getSocketFactory().createSocket("127.0.0.1", SETTINGS.port(b.address))) {
+        context.getSocketFactory().createSocket("127.0.0.1", SETTINGS.port(c.address))) {
       var hello =
-          FrameFormat.write(HelloFrame.TYPE, new HelloFrame("x", b.address.toString()).toBytes());
+          FrameFormat.write(HelloFrame.TYPE, new HelloFrame("x", c.address.toString()).toBytes());
       var ping = new FrameFormat(serializer()).write(new Ping("x", 99, 0));
       // Both frames arrive together with the end of the TLS handshake.
       var both = Unpooled.wrappedBuffer(hello, ping);
       socket.getOutputStream().write(ByteBufUtil.getBytes(both));
       both.release();
-      assertThat(b.malformed.take()).hasMessageContaining("no subject name in common");
+      assertThat(c.malformed.take()).hasMessageContaining("no subject name in common");
     }
-    assertThat(b.received).doesNotContain(new Ping("x", 99, 0));
+    assertThat(c.received).doesNotContain(new Ping("x", 99, 0));
   }
 
   @Test
