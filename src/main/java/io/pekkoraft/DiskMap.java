@@ -35,6 +35,7 @@ public final class DiskMap {
     return map == null ? LayeredMap.empty() : map;
   }
 
+  /** Returns the value of {@code key}, or empty if the map has none. May read from the disk. */
   public Optional<byte[]> get(byte[] key) {
     return layers().get(key);
   }

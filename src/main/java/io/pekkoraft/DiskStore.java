@@ -30,6 +30,7 @@ public interface DiskStore {
      */
     void scan(byte[] from, BiPredicate<byte[], byte[]> visitor) throws Exception;
 
+    /** Releases the resources of the view, which is not used afterwards. */
     void close() throws Exception;
   }
 
