@@ -105,12 +105,12 @@
             <version>1.1.0</version>
             <configuration>
               <oldVersions>
-                <oldVersion><file><path>${api.baseline}</path></file></oldVersion>
+                <configurationFile><path>${api.baseline}</path></configurationFile>
               </oldVersions>
               <newVersions>
-                <newVersion><file><path>${root}/library/target/pekko-raft-core_2.13-${project.version}.jar</path></file></newVersion>
-                <newVersion><file><path>${root}/cluster/target/pekko-raft-cluster_2.13-${project.version}.jar</path></file></newVersion>
-                <newVersion><file><path>${root}/journal/target/pekko-raft-journal_2.13-${project.version}.jar</path></file></newVersion>
+                <configurationFile><path>${root}/library/target/pekko-raft-core_2.13-${project.version}.jar</path></configurationFile>
+                <configurationFile><path>${root}/cluster/target/pekko-raft-cluster_2.13-${project.version}.jar</path></configurationFile>
+                <configurationFile><path>${root}/journal/target/pekko-raft-journal_2.13-${project.version}.jar</path></configurationFile>
               </newVersions>
               <parameter>
                 <onlyModified>true</onlyModified>
