@@ -1,1 +1,1 @@
-../../../../../../../../src/test/java/io/pekkoraft/guide/OrderBook.java
+../../../../../../../../journal/src/test/java/io/pekkoraft/guide/OrderBook.java

@@ -1,1 +1,1 @@
-../../../../../../../../src/test/java/io/pekkoraft/guide/OrderBookSql.java
+../../../../../../../../journal/src/test/java/io/pekkoraft/guide/OrderBookSql.java
