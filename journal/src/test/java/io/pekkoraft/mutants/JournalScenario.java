@@ -118,7 +118,7 @@ enum JournalScenario implements SeededScenario {
   QUARANTINE_WATCH(1, new UnitTests("store.scrub.QuarantineWatchTest")),
   FOLLOWER_IS_DOWN(1, UpkeepScenarios::followerIsDown),
   ERASED_CHECKPOINTS(1, UpkeepScenarios::checkpoints),
-  OPEN_VIEW(1, UpkeepScenarios::openView),
+  OPEN_VIEW(2, UpkeepScenarios::openView),
   ABANDONED_COPY(1, UpkeepScenarios::abandonedCopy),
   LATE_COPY(1, UpkeepScenarios::lateCopy),
   MOVED_REPLICA(1, UpkeepScenarios::movedReplica),
