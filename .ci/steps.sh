@@ -41,7 +41,11 @@ in_background() {
 wait_for_background() {
   # Beside other load, the lowest priority gets almost no processor time. Only root may raise it again.
   renice -n 0 -g "${!background[@]}" > /dev/null 2>&1 || true
-  for job in "${!background[@]}"; do wait "$job"; done
+  for job in "${!background[@]}"; do
+    wait "$job"
+    cat "target/${background[$job]}.log"
+    unset "background[$job]"
+  done
 }
 
 # Builds that download the same file at once must not share its partial copy.
