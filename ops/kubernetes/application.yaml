@@ -1,6 +1,6 @@
 # The reference application (samples/) on three or more pods with a volume each. Its image has sh,
 # curl, the jars in /app, and the command line as /tool/pekko-raft.jar. Requires the secrets
-# shop-admin, shop-archive and shop-tls: see docs/operations/kubernetes.md.
+# shop-admin, shop-archive and shop-tls: see docs/operations/deployment.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -53,14 +53,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A follower is {{ $value }} entries behind its leader."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-follower-is-behind
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-follower-is-behind
       - alert: RaftMoreGroupsNeeded
         expr: max by (job) (pekko_raft_cluster_more_groups_needed) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "A single replica takes more than half of a disk. The store needs larger disks or more groups."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/growing.md#know-when-it-is-time
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/deployment.md#change-the-number-of-groups
       - alert: RaftArchiveBehind
         # The maximum also finds a node that does not reach the archive, and could not take it over.
         expr: max by (job) (pekko_raft_archive_age_seconds) > 60
@@ -68,20 +68,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest restorable instant is {{ $value | humanizeDuration }} old. `ctl status` says why."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-archive-is-behind
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-archive-is-behind
       - alert: RaftArchiveWarning
         expr: max by (job) (pekko_raft_archive_warnings) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "The archive has lost something, has uncertain times, or is late with its scrub or expiry. `ctl status` says which."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-archive-has-a-warning
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-archive-has-a-warning
       - alert: RaftRestoreDrillFailed
         expr: max by (job) (pekko_raft_archive_drill_failed) > 0
         labels: {severity: critical}
         annotations:
           summary: "The restore drill could not restore the archive. `ctl status` says what the drill has found."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#a-restore-drill-has-failed
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-restore-drill-has-failed
       - alert: RaftRestoreDrillOld
         # Adapt the age to the schedule of `pekko-raft backup verify --restore`.
         # A time in the future counts too, or a wrong clock of the last drill would silence this alert.
@@ -90,7 +90,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last restore drill is {{ $value | humanizeDuration }} old, or its machine had a wrong clock."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-last-drill-or-backup-is-old
       - alert: RaftRestoreDrillMissing
         # The cluster has an archive, but no drill has ever run. A daily schedule gets time for its first run.
         expr: count by (job) (pekko_raft_archive_age_seconds >= 0) unless count by (job) (pekko_raft_archive_drill_time_seconds > 0)
@@ -98,7 +98,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No restore drill has ever tested the archive. Schedule `pekko-raft backup verify --restore`."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-last-drill-or-backup-is-old
       - alert: RaftErasureOverdue
         expr: pekko_raft_erasure_overdue_seconds > 0
         for: 15m
@@ -131,7 +131,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last complete backup is more than 26 hours old."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-last-drill-or-backup-is-old
       - alert: RaftNoBackup
         # Both metrics are NaN until there is a backup or an archive.
         expr: >
@@ -222,19 +222,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the syncs on {{ $labels.instance }} take longer than 100 ms."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#slow-disk
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#slow-disk
       - alert: RaftDiskAlmostFull
         expr: pekko_raft_journal_free_bytes < 5e9
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has less than 5 GB of free disk space."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#the-disk-is-nearly-full
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-disk-is-nearly-full
       - alert: RaftJournalWriteFailed
         expr: increase(pekko_raft_journal_failures_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "A write to the disk of {{ $labels.instance }} has failed."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-write-to-the-disk-has-failed
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-write-to-the-disk-has-failed
       - alert: RaftCertificateExpiring
         # Shorten the week if your certificates are renewed later than that.
         expr: pekko_raft_certificate_expiry_seconds - time() < 7 * 86400
@@ -247,20 +247,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damaged data, or replicas that differ. Its log says which; `ctl status` says whether it is repaired."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#the-scrub
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-scrub
       - alert: RaftFilesOutvoted
         expr: pekko_raft_scrub_outvoted > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps outvoted files until the next erasure. Check the data, and then run `ctl release-outvoted`."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#outvoted-files
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#outvoted-files
       - alert: RaftPeerNotRepaired
         expr: pekko_raft_damaged > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} peers on {{ $labels.instance }} have lost data and wait for their repair."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-peer-has-lost-data
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-peer-has-lost-data
       - alert: RaftPeerNeedsOperator
         # The second part catches the first event: its counter appears with the value 1, which increase() ignores.
         expr: >

@@ -850,7 +850,7 @@ class ArchitectureTest {
   @Test
   @DisplayName("one page names each internal type of Pekko and Pekko Projection that is in use")
   void internalTypesAreDocumented() throws IOException {
-    var page = Files.readString(GuestTest.PAGE);
+    var page = Files.readString(Path.of("docs/internals/architecture.md"));
     var undocumented =
         MAIN_CLASSES.that(not(resideInAPackage("io.pekkoraft.tool.."))).stream()
             .flatMap(type -> type.getDirectDependenciesFromSelf().stream())

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @FullTier
 class GuestTest {
-  /** The page that lists the settings and internal classes of Pekko on which the library relies. */
-  static final Path PAGE = Path.of("docs/reference/pekko-internals.md");
+  /** The page that lists the settings of Pekko that the library changes. */
+  private static final Path PAGE = Path.of("docs/reference/configuration.md");
 
   private static final List<Path> RESOURCES =
       Stream.of("", "cluster", "journal").map(it -> Path.of(it, "src/main/resources")).toList();

@@ -284,7 +284,7 @@ public sealed interface RaftEvent {
           + ownGroup
           + "). Check the node addresses on all nodes. If they are correct, the group was"
           + " bootstrapped twice: see \"Two groups have the same name\" in"
-          + " docs/raft/troubleshooting.md";
+          + " docs/operations/failures.md";
     }
 
     @Override
@@ -444,7 +444,7 @@ public sealed interface RaftEvent {
           + differentAt
           + ". Usually the peers run different versions of the state machine, the state machine is"
           + " not deterministic, or a snapshot was read back as a different state. See"
-          + " docs/raft/troubleshooting.md#states-differ";
+          + " docs/operations/failures.md#states-differ";
     }
 
     @Override

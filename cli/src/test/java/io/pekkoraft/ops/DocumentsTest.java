@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class DocumentsTest {
   private static final Path PAGES = Path.of("docs/operations");
-  private static final Path METRICS = PAGES.resolve("metrics.md");
+  private static final Path METRICS = PAGES.resolve("monitoring.md");
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`\n]+)`");
   private static final Pattern SETTING =
       Pattern.compile("^(pekko(?:-raft)?\\.[a-z0-9.-]*[a-z0-9])(?: *=.*)?$");
@@ -71,7 +71,7 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("metrics.md names every metric of the code and no others")
+  @DisplayName("monitoring.md names every metric of the code and no others")
   void metrics() throws IOException {
     var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meterName).toList();
     assertThat(codeSpans(METRICS).filter(name -> METER.matcher(name).matches()).distinct())
@@ -113,7 +113,7 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("metrics.md and failures.md list every event that may need an operator's action")
+  @DisplayName("failures.md lists every event that may need an operator's action")
   void events() throws IOException {
     var events =
         Arrays.stream(RaftEvent.class.getPermittedSubclasses())
@@ -121,7 +121,6 @@ class DocumentsTest {
             .map(Class::getSimpleName)
             .collect(Collectors.toSet());
     assertThat(events).hasSizeGreaterThan(5);
-    assertThat(codeSpans(METRICS)).containsAll(events);
     assertThat(codeSpans(PAGES.resolve("failures.md"))).containsAll(events);
   }
 }

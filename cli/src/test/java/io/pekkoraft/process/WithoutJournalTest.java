@@ -79,7 +79,7 @@ class WithoutJournalTest {
     assertThat(ctl(node, "groups")).contains("jobs", "locks");
   }
 
-  /** Follows "Replace a lost disk" in docs/operations/nodes.md. */
+  /** Follows "Replace a lost disk" in docs/operations/deployment.md. */
   private SchedulerProcess loseDiskOfFollower() throws Exception {
     var victim = othersThan(latestReport().node()).get(0);
     victim.kill();
@@ -121,7 +121,7 @@ class WithoutJournalTest {
     return acknowledged;
   }
 
-  /** Follows docs/operations/restore.md, after the loss of all disks. */
+  /** Follows docs/operations/backup.md, after the loss of all disks. */
   private void restoreAndCheck(long acknowledged) throws Exception {
     var formerToken = steps("Started").mapToLong(Step::token).max().orElseThrow();
     var formerTerm = reports().stream().mapToLong(Report::term).max().orElseThrow();

@@ -7,7 +7,9 @@ import io.pekkoraft.admin.management.RaftManagement;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** The example of docs/operations/dashboard.md: an application's server that serves the console. */
+/**
+ * The example of docs/operations/monitoring.md: an application's server that serves the console.
+ */
 public final class ConsoleExample {
   private ConsoleExample() {}
 

@@ -141,7 +141,7 @@ final class RecoveryOperator {
     return Optional.ofNullable(request.exceptionally(failure -> null).getNow(null));
   }
 
-  /** Follows docs/operations/lost-quorum.md, and requires that this restores the service. */
+  /** Follows docs/operations/failures.md, and requires that this restores the service. */
   void followGuide() {
     hosts.faults().awaitEnd();
     hosts.record("the operator follows the guide");

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the examples of docs/operations/command-line.md, and parses every pekko-raft command in
- * docs/ and in the README of the samples.
+ * Runs the examples of docs/reference/command-line.md, and parses every pekko-raft command in docs/
+ * and in the README of the samples.
  */
 @FullTier
 class CommandLineDocTest {
@@ -50,7 +50,7 @@ class CommandLineDocTest {
 
   private static List<Example> examples(String subcommand) throws IOException {
     var examples = new ArrayList<Example>();
-    var lines = Files.readAllLines(Path.of("docs/operations/command-line.md"));
+    var lines = Files.readAllLines(Path.of("docs/reference/command-line.md"));
     for (var i = 0; i < lines.size(); i++) {
       if (lines.get(i).startsWith(PROMPT + subcommand)) {
         var output =

@@ -163,7 +163,7 @@ class SelfHealingTest {
     transferTo("n2");
     assertThatThrownBy(this::loadAll).hasMessageContaining("was stored and not deleted");
 
-    // The repair of docs/operations/disks.md.
+    // The repair of docs/operations/failures.md.
     leadFrom("n1");
     refill("n2");
     refill("n3");

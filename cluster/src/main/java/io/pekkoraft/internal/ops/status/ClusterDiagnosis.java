@@ -171,7 +171,7 @@ public final class ClusterDiagnosis {
               .withNodes(crowded)
               .withAdvice(
                   "Enlarge the disks, or move to a store with more groups: see"
-                      + " docs/journal/growing.md."));
+                      + " docs/operations/deployment.md."));
     }
   }
 
@@ -240,7 +240,7 @@ public final class ClusterDiagnosis {
         "The replicas of " + group.name() + " differ, and no majority agrees, so none was changed.";
     var step =
         absent.isEmpty()
-            ? "see \"Data is missing\" in docs/operations/disks.md."
+            ? "see \"Data is missing\" in docs/operations/failures.md."
             : "start " + names(absent) + ".";
     problems.add(
         Problem.of(Kind.REPLICAS_DIFFER, text)

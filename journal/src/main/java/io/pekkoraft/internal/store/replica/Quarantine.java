@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
 public final class Quarantine {
   private static final Logger LOG = LoggerFactory.getLogger(Quarantine.class);
   private static final String OUTVOTED = "OUTVOTED";
-  private static final String GUIDE = "\"The event store is damaged\" in docs/operations/disks.md";
+  private static final String GUIDE =
+      "\"The event store is damaged\" in docs/operations/failures.md";
 
   /**
    * The spare disk space that is needed to copy the quarantined replicas from other nodes, as a

@@ -24,6 +24,6 @@ public final class MissingData {
         subject
             + " was stored and not deleted, but is missing from the replica of the group's leader."
             + " Another replica may have it, so keep all data directories, and see \"Data is"
-            + " missing\" in docs/operations/disks.md.");
+            + " missing\" in docs/operations/failures.md.");
   }
 }

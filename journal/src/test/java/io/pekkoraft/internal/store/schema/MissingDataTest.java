@@ -65,7 +65,7 @@ class MissingDataTest {
   private static void assertMissing(String subject, ThrowingCallable read) {
     assertThatThrownBy(read)
         .isInstanceOf(CommandRefused.class)
-        .hasMessageContainingAll(subject, "was stored and not deleted", "disks.md");
+        .hasMessageContainingAll(subject, "was stored and not deleted", "failures.md");
   }
 
   @Test

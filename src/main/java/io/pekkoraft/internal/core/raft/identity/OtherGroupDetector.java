@@ -239,7 +239,7 @@ public final class OtherGroupDetector {
         + state.identity().formerGroup()
         + ". That group lacks any writes that this peer has acknowledged since. Restart the node"
         + " with its former data directory, or see \"Two groups have the same name\" in"
-        + " docs/raft/troubleshooting.md";
+        + " docs/operations/failures.md";
   }
 
   private void updateOtherLeader(PeerEnvelope envelope, long now) {
@@ -351,7 +351,7 @@ public final class OtherGroupDetector {
         + (context.replacesDeletedGroup()
             ? "If that is the deleted group, call RaftGroup.delete on its other nodes too"
             : "Restart this peer's node with the data directory of that group")
-        + ", or see \"Two groups have the same name\" in docs/raft/troubleshooting.md";
+        + ", or see \"Two groups have the same name\" in docs/operations/failures.md";
   }
 
   private String describeOwnGroup() {

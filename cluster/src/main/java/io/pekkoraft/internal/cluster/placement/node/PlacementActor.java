@@ -702,7 +702,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             + stranger
             + " has the data of an existing cluster, and expects a node of that cluster at this"
             + " address. To join that cluster, add that node to the seed nodes of this node; see"
-            + " docs/operations/lost-quorum.md. To start an empty cluster, stop that node, or use"
+            + " docs/operations/failures.md. To start an empty cluster, stop that node, or use"
             + " other addresses. In both cases, restart this node.";
     known.setProblem(Optional.of(Problem.notReady(reason)));
     log.log(Topic.DATA_DIR_STATE, Level.WARN, reason);

@@ -244,7 +244,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
           "The store has only "
               + replicas
               + " replicas, which other nodes hold. To spread it over more nodes, restore it with"
-              + " more groups: see docs/journal/growing.md.");
+              + " more groups: see docs/operations/deployment.md.");
     }
     return Optional.of(
         table.paused() || !present.containsAll(up)

@@ -45,7 +45,7 @@ public record StateQuarantine(
             + " Usually the state machine is not deterministic, or a handler was changed without"
             + " raising StateMachine.version(). Choose the peer with the right state, and run "
             + repair
-            + " (docs/raft/troubleshooting.md#states-differ)";
+            + " (docs/operations/failures.md#states-differ)";
     return REFUSAL
         + switch (cause) {
           case OUTVOTED ->
@@ -68,7 +68,7 @@ public record StateQuarantine(
                   + " changed, start the former release again, and raise StateMachine.version()"
                   + " with the change. Otherwise choose the peer with the right state, and run "
                   + repair
-                  + " (docs/raft/troubleshooting.md#states-differ)";
+                  + " (docs/operations/failures.md#states-differ)";
         };
   }
 
