@@ -17,10 +17,13 @@ import java.util.List;
  * which they are added.
  *
  * <p>Events are merged before they are written, so that the journal stores fewer of them.
- * Consecutive {@code EntriesAppended} events of the same write become one event, and a {@code
+ * Consecutive small {@code EntriesAppended} events of the same write become one event, and a {@code
  * VoteCast} replaces a directly preceding {@code TermStarted} of the same term.
  */
 final class StagedEvents {
+  /** Entries of this size are not merged, because copying them costs more than one more event. */
+  static final int LARGE_BYTES = 16 * 1024;
+
   private final Deque<Staged> waiting = new ArrayDeque<>();
   private long lastNumber;
   private long bytes;
@@ -92,7 +95,7 @@ final class StagedEvents {
       var staged = waiting.removeFirst();
       size += staged.size();
       lastEventNumber = staged.number();
-      if (staged.event() instanceof EntriesAppended appended) {
+      if (staged.event() instanceof EntriesAppended appended && staged.size() < LARGE_BYTES) {
         consecutiveAppends.add(appended);
       } else {
         mergeAppends(consecutiveAppends, events);

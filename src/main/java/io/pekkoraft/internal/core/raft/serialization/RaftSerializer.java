@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.common.pekko.ZeroCopySerializer;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
@@ -29,7 +30,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  *   index of the first entry (8 bytes)   number of entries (4 bytes)   entries ({@link EntryBatch})
  * </pre>
  */
-public final class RaftSerializer extends ManifestSerializer {
+public final class RaftSerializer extends ManifestSerializer implements ZeroCopySerializer {
   private static final Map<String, Class<?>> TYPES =
       Map.ofEntries(
           Map.entry("event/peer-created/1", PeerEvent.PeerCreated.class),
@@ -107,10 +108,29 @@ public final class RaftSerializer extends ManifestSerializer {
 
   private static byte[] write(EntriesAppended event) {
     var entries = event.entries().packed();
-    var out = ByteBuffer.allocate(Math.addExact(ENTRIES_HEADER_BYTES, entries.size()));
-    out.putLong(event.first().value()).putInt(event.entries().size());
+    var out = withHeader(event, entries.size());
     entries.copyTo(out);
     return out.array();
+  }
+
+  /** Returns a buffer that contains the event's header, and has room for {@code moreBytes}. */
+  private static ByteBuffer withHeader(EntriesAppended event, int moreBytes) {
+    return ByteBuffer.allocate(Math.addExact(ENTRIES_HEADER_BYTES, moreBytes))
+        .putLong(event.first().value())
+        .putInt(event.entries().size());
+  }
+
+  @Override
+  public byte[] head(Object object) {
+    return object instanceof EntriesAppended event
+        ? withHeader(event, 0).array()
+        : toBinary(object);
+  }
+
+  @Override
+  public ByteBuffer tail(Object object) {
+    var tail = object instanceof EntriesAppended event ? event.entries().packed() : Bytes.EMPTY;
+    return ByteBuffer.wrap(tail.array(), tail.offset(), tail.size());
   }
 
   @Override

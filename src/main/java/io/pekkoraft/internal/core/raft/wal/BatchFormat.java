@@ -57,7 +57,7 @@ final class BatchFormat {
   static ByteBuffer header(
       WalSegment.Header segmentHeader, long position, int recordBytes, List<LogRecord> records) {
     var crc = checksum(segmentHeader, position, recordBytes);
-    records.forEach(record -> crc.update(record.bytes().slice()));
+    records.forEach(record -> record.addTo(crc));
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(position)
         .putInt(recordBytes)

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.core.raft.wal;
 
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.zip.Checksum;
 
 /**
  * A record in the write-ahead log of the {@link EmbeddedJournal}: an event, a marker for a rejected
@@ -8,9 +10,11 @@ import java.nio.ByteBuffer;
  *
  * @param sequenceNr the sequence number of the event. For a deletion record, it is the sequence
  *     number of the last deleted event
- * @param bytes the whole encoded record, in the format that {@link RecordFormat} defines
+ * @param parts the encoded record, in the format that {@link RecordFormat} defines. A new record
+ *     has several parts if it shares bytes with its event. Readers must not move the buffers'
+ *     positions
  */
-record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer bytes) {
+record LogRecord(Kind kind, String persistenceId, long sequenceNr, List<ByteBuffer> parts) {
   /**
    * The kind of a record. Its ordinal is stored on disk, so the constants must not be reordered.
    */
@@ -32,6 +36,27 @@ record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer by
   }
 
   int size() {
-    return bytes.remaining();
+    int size = 0;
+    for (ByteBuffer part : parts) {
+      size += part.remaining();
+    }
+    return size;
+  }
+
+  /** Returns the whole encoded record, which is a copy if the record has several parts. */
+  ByteBuffer bytes() {
+    if (parts.size() == 1) {
+      return parts.getFirst();
+    }
+    ByteBuffer whole = ByteBuffer.allocate(size());
+    parts.forEach(part -> whole.put(part.duplicate()));
+    return whole.flip();
+  }
+
+  /** Adds the whole encoded record to a checksum. */
+  void addTo(Checksum checksum) {
+    for (ByteBuffer part : parts) {
+      checksum.update(part.duplicate());
+    }
   }
 }

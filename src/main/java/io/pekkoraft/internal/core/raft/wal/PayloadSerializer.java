@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.core.raft.wal;
 
+import io.pekkoraft.internal.core.common.pekko.ZeroCopySerializer;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -24,8 +26,10 @@ final class PayloadSerializer {
   SerializedPayload serialize(Object object) {
     Serializer serializer = serialization.findSerializerFor(object);
     String manifest = Serializers.manifestFor(serializer, object);
-    return new SerializedPayload(
-        serializer.identifier(), manifest, serialization.serialize(object).get());
+    int id = serializer.identifier();
+    return serializer instanceof ZeroCopySerializer zeroCopy
+        ? new SerializedPayload(id, manifest, zeroCopy.head(object), zeroCopy.tail(object))
+        : new SerializedPayload(id, manifest, serialization.serialize(object).get());
   }
 
   /** Deserializes an object. Exceptions of the serializer propagate, including checked ones. */
@@ -41,6 +45,15 @@ final class PayloadSerializer {
 
   /**
    * A serialized object, with the serializer id and the manifest that are needed to deserialize it.
+   *
+   * @param tail the bytes that follow {@code bytes} (see {@link ZeroCopySerializer}). The tail is
+   *     empty in a payload that was read from the disk
    */
-  record SerializedPayload(int serializerId, String manifest, byte[] bytes) {}
+  record SerializedPayload(int serializerId, String manifest, byte[] bytes, ByteBuffer tail) {
+    private static final ByteBuffer NO_TAIL = ByteBuffer.allocate(0);
+
+    SerializedPayload(int serializerId, String manifest, byte[] bytes) {
+      this(serializerId, manifest, bytes, NO_TAIL);
+    }
+  }
 }

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.core.raft.wal.PayloadSerializer.SerializedPayload;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -36,6 +37,7 @@ final class RecordFormat {
 
   private static final int MAX_TEXT_BYTES = 0xFFFF;
   private static final Kind[] KINDS = Kind.values();
+  private static final ByteBuffer NO_METADATA = ByteBuffer.wrap(new byte[] {0});
 
   private RecordFormat() {}
 
@@ -47,26 +49,35 @@ final class RecordFormat {
    *     surrogate
    */
   static LogRecord event(WalEvent event) {
+    SerializedPayload payload = event.event();
     byte[] writer = encodeText(event.writer());
     byte[] adapterManifest = encodeText(event.adapterManifest());
-    byte[] manifest = encodeText(event.event().manifest());
-    Optional<byte[]> metadataManifest = event.metadata().map(meta -> encodeText(meta.manifest()));
-    int metadataSize =
-        metadataManifest
-            .map(text -> serializedSize(text, event.metadata().orElseThrow()))
-            .orElse(0);
+    byte[] manifest = encodeText(payload.manifest());
     int size =
         Math.addExact(
-            Long.BYTES + textSize(writer) + textSize(adapterManifest) + Byte.BYTES + metadataSize,
-            serializedSize(manifest, event.event()));
+            Long.BYTES + textSize(writer) + textSize(adapterManifest),
+            sizeWithoutTail(manifest, payload));
     ByteBuffer out = beginRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), size);
     out.putLong(event.timestamp());
     putText(out, writer);
     putText(out, adapterManifest);
-    putSerialized(out, manifest, event.event());
-    out.put((byte) (event.metadata().isPresent() ? 1 : 0));
-    event.metadata().ifPresent(meta -> putSerialized(out, metadataManifest.orElseThrow(), meta));
-    return finishRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
+    putWithoutTail(out, manifest, payload);
+    return finishRecord(
+        Kind.EVENT,
+        event.persistenceId(),
+        event.sequenceNr(),
+        List.of(
+            out.flip(),
+            payload.tail(),
+            event.metadata().map(RecordFormat::encodeMetadata).orElse(NO_METADATA)));
+  }
+
+  private static ByteBuffer encodeMetadata(SerializedPayload metadata) {
+    byte[] manifest = encodeText(metadata.manifest());
+    int size = Math.addExact(sizeWithoutTail(manifest, metadata), metadata.tail().remaining());
+    ByteBuffer out = ByteBuffer.allocate(Math.addExact(Byte.BYTES, size)).put((byte) 1);
+    putWithoutTail(out, manifest, metadata);
+    return out.put(metadata.tail().duplicate()).flip();
   }
 
   /**
@@ -86,25 +97,30 @@ final class RecordFormat {
   }
 
   private static LogRecord withoutBody(Kind kind, String persistenceId, long sequenceNr) {
-    return finishRecord(
-        kind, persistenceId, sequenceNr, beginRecord(kind, persistenceId, sequenceNr, 0));
+    ByteBuffer record = beginRecord(kind, persistenceId, sequenceNr, 0).flip();
+    return finishRecord(kind, persistenceId, sequenceNr, List.of(record));
   }
 
+  /** Returns the first part of a record, with room for {@code bodySize} bytes of the body. */
   private static ByteBuffer beginRecord(
       Kind kind, String persistenceId, long sequenceNr, int bodySize) {
     byte[] id = encodeText(persistenceId);
     int size = Math.addExact(Byte.BYTES + textSize(id) + Long.BYTES, bodySize);
     ByteBuffer out = ByteBuffer.allocate(Math.addExact(PREFIX_BYTES, size));
-    // The 0 is a placeholder for the checksum, which finishRecord sets.
-    out.putInt(size).putInt(0).put((byte) kind.ordinal());
+    out.position(PREFIX_BYTES).put((byte) kind.ordinal());
     putText(out, id);
     return out.putLong(sequenceNr);
   }
 
+  /** Sets the size and the checksum in the first of a record's parts. */
   private static LogRecord finishRecord(
-      Kind kind, String persistenceId, long sequenceNr, ByteBuffer record) {
-    record.flip().putInt(Integer.BYTES, checksum(record));
-    return new LogRecord(kind, persistenceId, sequenceNr, record);
+      Kind kind, String persistenceId, long sequenceNr, List<ByteBuffer> parts) {
+    int size = 0;
+    for (ByteBuffer part : parts) {
+      size = Math.addExact(size, part.remaining());
+    }
+    parts.getFirst().putInt(0, size - PREFIX_BYTES).putInt(Integer.BYTES, checksum(parts));
+    return new LogRecord(kind, persistenceId, sequenceNr, parts);
   }
 
   /**
@@ -114,7 +130,7 @@ final class RecordFormat {
    */
   static LogRecord read(ByteBuffer in) {
     ByteBuffer record = readRecordBytes(in);
-    if (record.getInt(Integer.BYTES) != checksum(record)) {
+    if (record.getInt(Integer.BYTES) != checksum(List.of(record))) {
       throw new WalException.Damaged("a record has a wrong checksum", null);
     }
     return decode(record);
@@ -148,7 +164,7 @@ final class RecordFormat {
     if (kind < 0 || kind >= KINDS.length) {
       throw new WalException.Damaged("a record has the unknown kind " + kind, null);
     }
-    return new LogRecord(KINDS[kind], readText(fields), fields.getLong(), record);
+    return new LogRecord(KINDS[kind], readText(fields), fields.getLong(), List.of(record));
   }
 
   /**
@@ -176,9 +192,12 @@ final class RecordFormat {
     }
   }
 
-  private static int checksum(ByteBuffer record) {
+  private static int checksum(List<ByteBuffer> parts) {
     var crc = new CRC32C();
-    crc.update(record.slice(PREFIX_BYTES, record.limit() - PREFIX_BYTES));
+    crc.update(parts.getFirst().duplicate().position(PREFIX_BYTES));
+    for (int i = 1; i < parts.size(); i++) {
+      crc.update(parts.get(i).duplicate());
+    }
     return (int) crc.getValue();
   }
 
@@ -186,7 +205,7 @@ final class RecordFormat {
     return Short.BYTES + text.length;
   }
 
-  private static int serializedSize(byte[] manifest, SerializedPayload object) {
+  private static int sizeWithoutTail(byte[] manifest, SerializedPayload object) {
     return Math.addExact(2 * Integer.BYTES + textSize(manifest), object.bytes().length);
   }
 
@@ -217,10 +236,10 @@ final class RecordFormat {
     out.putShort((short) text.length).put(text);
   }
 
-  private static void putSerialized(ByteBuffer out, byte[] manifest, SerializedPayload object) {
+  private static void putWithoutTail(ByteBuffer out, byte[] manifest, SerializedPayload object) {
     out.putInt(object.serializerId());
     putText(out, manifest);
-    out.putInt(object.bytes().length).put(object.bytes());
+    out.putInt(Math.addExact(object.bytes().length, object.tail().remaining())).put(object.bytes());
   }
 
   private static String readText(ByteBuffer in) {

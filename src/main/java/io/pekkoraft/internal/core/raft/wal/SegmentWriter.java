@@ -115,7 +115,9 @@ final class SegmentWriter implements AutoCloseable {
     buffer.clear();
     put(BatchFormat.header(segment.header(), position, recordBytes, records));
     for (LogRecord record : records) {
-      put(record.bytes());
+      for (ByteBuffer part : record.parts()) {
+        put(part);
+      }
     }
     end += BatchFormat.size(recordBytes);
     put(ZEROS.slice(0, (int) (paddedEnd() - bufferStart - buffer.position())));

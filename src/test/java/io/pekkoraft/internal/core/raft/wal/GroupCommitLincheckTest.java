@@ -76,7 +76,7 @@ class GroupCommitLincheckTest {
     }
 
     void write(int number, long bytes) {
-      var records = List.of(new LogRecord(LogRecord.Kind.EVENT, "id", number, null));
+      var records = List.of(new LogRecord(LogRecord.Kind.EVENT, "id", number, List.of()));
       var done = commits.commit(() -> records, bytes);
       writes[number] = done;
       done.thenRun(() -> requireSynced(number));
