@@ -16,7 +16,6 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.core.common.util.CompletionStages;
-import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.group.AddressChanges;
 import io.pekkoraft.internal.core.group.GroupDeletion;
 import io.pekkoraft.internal.core.group.GroupGuardian;
@@ -31,13 +30,10 @@ import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.core.group.ServedPeers;
 import io.pekkoraft.internal.core.group.SubscriptionRegistry;
-import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.SubscriptionStart;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
-import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
-import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +54,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
@@ -569,16 +564,6 @@ public final class RaftGroup {
     return new RaftGroup(this, true, listedNodes);
   }
 
-  private <R> CompletionStage<R> ask(
-      Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    if (!hasDirectCallbacks) {
-      return router.ask(retry, request);
-    }
-    var result = new CompletableFuture<R>();
-    router.askWithCallback(retry, request, LocalAsk.completing(result));
-    return result;
-  }
-
   /**
    * Replicates a command and applies it to the state machine. The command takes effect after all
    * commands that had succeeded before this call. Commands that are in flight at the same time may
@@ -606,7 +591,7 @@ public final class RaftGroup {
     return subscriptions.proposeWhenOpen(
         admin.name(),
         admin.settings().limits().clientMaxPending(),
-        () -> ask(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo)));
+        () -> router.propose(command, hasDirectCallbacks));
   }
 
   /**
@@ -635,7 +620,7 @@ public final class RaftGroup {
     requireNonNull(consistency, "consistency must not be null");
     return consistency instanceof ReadConsistency.Linearizable
             || consistency instanceof ReadConsistency.Lease
-        ? ask(Retry.IDEMPOTENT, replyTo -> new Read<>(query, consistency, replyTo))
+        ? router.read(replyTo -> new Read<>(query, consistency, replyTo), hasDirectCallbacks)
         : router.askAnyPeer(replyTo -> new Read<>(query, consistency, replyTo));
   }
 
@@ -647,9 +632,9 @@ public final class RaftGroup {
    */
   public <Result> CompletionStage<IndexedResult<Result>> readWithIndex(Query<Result> query) {
     requireNonNull(query, "query must not be null");
-    return ask(
-        Retry.IDEMPOTENT,
-        replyTo -> new ReadWithIndex<>(query, ReadConsistency.linearizable(), replyTo));
+    return router.read(
+        replyTo -> new ReadWithIndex<>(query, ReadConsistency.linearizable(), replyTo),
+        hasDirectCallbacks);
   }
 
   /**

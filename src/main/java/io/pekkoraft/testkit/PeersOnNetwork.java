@@ -1,10 +1,12 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
-import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedCommand;
 import io.pekkoraft.protocol.ClientMessage.CloseSession;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;
@@ -55,10 +57,9 @@ final class PeersOnNetwork {
   }
 
   private void send(PeerId to, RaftMessage message) {
-    // Send the reads one by one, because in production a ReadBatch (several reads in one message)
-    // never crosses the network.
-    if (message instanceof ReadBatch batch) {
-      batch.reads().take().forEach(read -> send(to, read));
+    // Send the requests one by one, because in production a RequestBatch never crosses the network.
+    if (message instanceof RequestBatch batch) {
+      batch.requests().take().forEach(request -> send(to, request));
       // In production, a peer receives GetLeadership only from its own process. Drop the message if
       // it is addressed to another process.
     } else if (!(message instanceof GetLeadership) || to.equals(node.peer())) {
@@ -111,11 +112,18 @@ final class PeersOnNetwork {
   }
 
   private <R> Propose<R> withReplyOverNetwork(PeerId to, Propose<R> propose) {
-    return new Propose<>(propose.command(), replyOverNetwork(to, propose.replyTo()));
+    return new Propose<>(received(to, propose.command()), replyOverNetwork(to, propose.replyTo()));
   }
 
   private <R> ProposeOnce<R> withReplyOverNetwork(PeerId to, ProposeOnce<R> once) {
-    return new ProposeOnce<>(once.number(), once.command(), replyOverNetwork(to, once.replyTo()));
+    return new ProposeOnce<>(
+        once.number(), received(to, once.command()), replyOverNetwork(to, once.replyTo()));
+  }
+
+  private <R> Command<R> received(PeerId to, Command<R> command) {
+    return command instanceof SerializedCommand<R> serialized && !to.equals(node.peer())
+        ? serialized.withoutCopy()
+        : command;
   }
 
   private <R> Read<R> withReplyOverNetwork(PeerId to, Read<R> read) {

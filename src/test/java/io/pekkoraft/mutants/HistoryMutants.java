@@ -84,7 +84,10 @@ final class HistoryMutants {
             "history: a negative delay that 0.3.0 has refused takes effect",
             RULE,
             Scenario.LEGACY_DELAY,
-            edit(APPLIER, "LegacyRules.call(handler)", "ApplicationCode.call(handler)")),
+            edit(
+                APPLIER,
+                "LegacyRules.call(() -> handle(context, command))",
+                "handle(context, command)")),
         mutant(
             "history: no snapshot follows a raise of the version",
             RULE,

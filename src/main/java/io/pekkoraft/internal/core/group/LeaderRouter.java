@@ -1,5 +1,8 @@
 package io.pekkoraft.internal.core.group;
 
+import static java.util.Objects.requireNonNull;
+
+import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
@@ -18,6 +21,7 @@ import io.pekkoraft.internal.core.group.client.PendingRequest;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Target;
 import io.pekkoraft.internal.core.group.client.RequestRetrier;
+import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +58,7 @@ public final class LeaderRouter {
   private final RequestRetrier retrier;
   private final RequestLimit commands;
   private final RequestLimit reads;
+  private final ExecutionContextExecutor clientDispatcher;
 
   /** The messages to send when the lock is released. */
   private List<Runnable> toSend = new ArrayList<>();
@@ -70,6 +75,9 @@ public final class LeaderRouter {
   private boolean isTickScheduled;
 
   private volatile Optional<PeerId> leader = Optional.empty();
+
+  /** True if {@link #leader} was on another node when it became known. This is only a hint. */
+  private volatile boolean isLeaderRemote;
 
   /**
    * The time at which the start timeout expires, measured by {@link PeerRegistry#nanoTime}. The
@@ -96,6 +104,7 @@ public final class LeaderRouter {
     this.registry = PeerRegistry.get(peers.system());
     this.startDeadlineNanos = registry.nanoTime() + startTimeout.toNanos();
     this.settings = settings.client();
+    this.clientDispatcher = RaftDispatchers.clients(peers.system());
     var maxPending = settings.limits().clientMaxPending();
     this.commands = new RequestLimit(maxPending, "commands for group " + peers.group());
     this.reads = new RequestLimit(maxPending, "reads for group " + peers.group());
@@ -122,7 +131,10 @@ public final class LeaderRouter {
     synchronized (this) {
       change.run();
       updateTerminationTask();
-      leader = retrier.leader();
+      if (!leader.equals(retrier.leader())) {
+        leader = retrier.leader();
+        isLeaderRemote = leader.isPresent() && !peers.isLocal(leader.get());
+      }
       if (leader.isPresent()) {
         hasKnownLeader = true;
       }
@@ -135,7 +147,7 @@ public final class LeaderRouter {
     for (var i = 1; i < results.size(); i++) {
       // Complete only the first future on this thread and hand the others to the dispatcher,
       // because a callback of one future may block until another of these futures completes.
-      clientDispatcher().execute(results.get(i));
+      clientDispatcher.execute(results.get(i));
     }
     results.stream().findFirst().ifPresent(Runnable::run);
   }
@@ -166,7 +178,7 @@ public final class LeaderRouter {
     }
     isTickScheduled = true;
     SchedulerTimers.once(
-        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher());
+        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher);
   }
 
   private void tick() {
@@ -177,32 +189,55 @@ public final class LeaderRouter {
   }
 
   /**
-   * Sends a command or a read to the leader, and retries it as far as the {@code retry} policy
-   * allows. Fails at once with {@code Overloaded} if too many are pending.
+   * Serializes a command on the calling thread, and sends it to the leader. The command is not
+   * retried if its outcome is unknown. Fails at once with {@code Overloaded} if too many commands
+   * are pending.
+   *
+   * @param isDirect whether the future may be completed on the leader's thread, which avoids a
+   *     thread switch. Its callbacks then must not block
    */
-  public <R> CompletionStage<R> ask(
-      Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return askWithinLimit(Target.LEADER, retry, request);
+  public <R> CompletionStage<R> propose(Command<R> command, boolean isDirect) {
+    var codec = registry.codec();
+    if (!commands.tryAcquire()) {
+      return CompletableFuture.failedFuture(commands.refusal());
+    }
+    var serialized = codec.serialize(command, !isLeaderRemote);
+    return start(
+        new Call<R>(
+            Target.LEADER,
+            Retry.AT_MOST_ONCE,
+            replyTo -> new Propose<>(serialized, replyTo),
+            settings.timeout(),
+            commands,
+            isDirect));
+  }
+
+  /** Sends a read to the leader like {@link #propose}, and retries it if its outcome is unknown. */
+  public <R> CompletionStage<R> read(
+      Function<ActorRef<StatusReply<R>>, Request<R>> request, boolean isDirect) {
+    return reads.tryAcquire()
+        ? start(
+            new Call<>(
+                Target.LEADER, Retry.IDEMPOTENT, request, settings.timeout(), reads, isDirect))
+        : CompletableFuture.failedFuture(reads.refusal());
+  }
+
+  /**
+   * Sends a read-only request to one peer after another until a peer answers it. A peer in this
+   * actor system is tried first.
+   */
+  public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
+    return reads.tryAcquire()
+        ? start(
+            new Call<>(
+                Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout(), reads, false))
+        : CompletableFuture.failedFuture(reads.refusal());
   }
 
   /** Sends an operator's request, which must get through even while commands are rejected. */
   public <R> CompletionStage<R> askAsAdmin(
       Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return ask(Target.LEADER, retry, request, settings.timeout());
-  }
-
-  /**
-   * Sends a request like {@link #ask(Retry, Function)}, but passes the result to a callback, which
-   * avoids a thread switch.
-   *
-   * @param callback called once, with the result or the failure. The callback must not block. If
-   *     the leader is in this actor system, the callback may run on the leader's thread
-   */
-  public <R> void askWithCallback(
-      Retry retry,
-      Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    askWithinLimit(Target.LEADER, retry, request, Runnable::run, callback);
+    return start(new Call<>(Target.LEADER, retry, request, settings.timeout(), null, false));
   }
 
   /**
@@ -211,80 +246,17 @@ public final class LeaderRouter {
    */
   public <R> CompletionStage<R> askWithTimeout(
       Duration timeout, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return ask(Target.LEADER, Retry.AT_MOST_ONCE, request, timeout);
+    return start(new Call<>(Target.LEADER, Retry.AT_MOST_ONCE, request, timeout, null, false));
   }
 
-  /**
-   * Sends a read-only request to one peer after another until a peer answers it. A peer in this
-   * actor system is tried first.
-   */
-  public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return askWithinLimit(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request);
-  }
-
-  private <R> CompletionStage<R> askWithinLimit(
-      Target target, Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    var result = new CompletableFuture<R>();
-    askWithinLimit(
-        target, retry, request, clientDispatcher(), TraceContext.wrap(LocalAsk.completing(result)));
-    return result;
-  }
-
-  private <R> void askWithinLimit(
-      Target target,
-      Retry retry,
-      Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Executor executor,
-      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var limit = retry == Retry.AT_MOST_ONCE ? commands : reads;
-    if (!limit.tryAcquire()) {
-      callback.accept(null, limit.refusal());
-      return;
-    }
-    ask(
-        target,
-        retry,
-        request,
-        settings.timeout(),
-        executor,
-        (R result, Throwable failure) -> {
-          limit.release();
-          callback.accept(result, failure);
-        });
-  }
-
-  private <R> CompletionStage<R> ask(
-      Target target,
-      Retry retry,
-      Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Duration requestTimeout) {
-    var result = new CompletableFuture<R>();
-    ask(
-        target,
-        retry,
-        request,
-        requestTimeout,
-        clientDispatcher(),
-        TraceContext.wrap(LocalAsk.completing(result)));
-    return result;
-  }
-
-  private <R> void ask(
-      Target target,
-      Retry retry,
-      Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Duration requestTimeout,
-      Executor executor,
-      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var timeout = withStartTime(requestTimeout);
-    var call = new Call<>(target, retry, request, registry.deadlineAfter(timeout), callback);
-    var knownLeader = leader;
-    if (target == Target.ANY_PEER
-        || knownLeader.isEmpty()
+  private <R> CompletionStage<R> start(Call<R> call) {
+    if (call.target == Target.ANY_PEER
+        || call.firstAsked == null
         || peers.whyClosed().get().isPresent()
-        || !call.trySend(knownLeader.get(), executor)) {
+        || !call.trySend(call.firstAsked)) {
       update(() -> retrier.add(call.pending()));
     }
+    return call.future;
   }
 
   /**
@@ -301,10 +273,6 @@ public final class LeaderRouter {
    */
   public Duration withStartTime(Duration timeout) {
     return hasKnownLeader ? timeout : timeout.plus(startTimeLeft());
-  }
-
-  private ExecutionContextExecutor clientDispatcher() {
-    return RaftDispatchers.clients(peers.system());
   }
 
   private Duration startTimeLeft() {
@@ -332,27 +300,51 @@ public final class LeaderRouter {
   }
 
   /**
-   * One request of a caller, across all attempts to send it. Passes the final result or failure to
-   * the caller's callback.
+   * One request of a caller, across all attempts to send it. Completes the caller's future with the
+   * final result or failure.
    */
-  private final class Call<R> implements PendingRequest.Callback<R> {
+  private final class Call<R>
+      implements PendingRequest.Callback<R>,
+          BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> {
     private final Target target;
     private final Retry retry;
     private final Function<ActorRef<StatusReply<R>>, Request<R>> request;
     private final Deadline deadline;
-    private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
+    private final @Nullable RequestLimit limit;
+    private final boolean isDirect;
+    private final CompletableFuture<R> future = new CompletableFuture<>();
+    private final BiConsumer<@Nullable R, @Nullable Throwable> completion;
 
+    /** The leader that was known at the start of the call. */
+    private final @Nullable PeerId firstAsked = leader.orElse(null);
+
+    /**
+     * Creates a call that starts now.
+     *
+     * @param limit the limit that counts this call, if any
+     */
     private Call(
         Target target,
         Retry retry,
         Function<ActorRef<StatusReply<R>>, Request<R>> request,
-        Deadline deadline,
-        BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+        Duration timeout,
+        @Nullable RequestLimit limit,
+        boolean isDirect) {
       this.target = target;
       this.retry = retry;
       this.request = request;
-      this.deadline = deadline;
-      this.callback = callback;
+      this.deadline = registry.deadlineAfter(withStartTime(timeout));
+      this.limit = limit;
+      this.isDirect = isDirect;
+      var completing = LocalAsk.completing(future);
+      this.completion = isDirect ? completing : TraceContext.wrap(completing);
+    }
+
+    private void complete(@Nullable R result, @Nullable Throwable failure) {
+      if (limit != null) {
+        limit.release();
+      }
+      completion.accept(result, failure);
     }
 
     /** Converts this call into a request that {@link RequestRetrier} can take over. */
@@ -364,32 +356,35 @@ public final class LeaderRouter {
      * Makes the first attempt to send the request, without acquiring the router's lock. Returns
      * false if the peer cannot be reached or the actor system has terminated.
      */
-    private boolean trySend(PeerId to, Executor executor) {
+    private boolean trySend(PeerId to) {
+      Executor executor = isDirect ? Runnable::run : clientDispatcher;
       return !registry.hasTerminated()
-          && LeaderRouter.this.trySend(
-              to, request, deadline, executor, (reply, failure) -> onReply(to, reply, failure));
+          && LeaderRouter.this.trySend(to, request, deadline, executor, this);
     }
 
-    private void onReply(PeerId from, @Nullable StatusReply<R> reply, @Nullable Throwable failure) {
+    /** Receives the outcome of the first attempt. */
+    @Override
+    public void accept(@Nullable StatusReply<R> reply, @Nullable Throwable failure) {
+      var from = requireNonNull(firstAsked);
       var status = peers.replyOrError(from, reply, failure);
       if (status.isSuccess()) {
-        callback.accept(status.getValue(), null);
+        complete(status.getValue(), null);
       } else {
         // Hand the failed request to the retrier on another thread. If the leader is in this actor
         // system, this code may run on the leader's thread, which must not wait for the router's
         // lock.
-        clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
+        clientDispatcher.execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
       }
     }
 
     @Override
     public void succeeded(R result) {
-      toComplete.add(() -> callback.accept(result, null));
+      toComplete.add(() -> complete(result, null));
     }
 
     @Override
     public void failed(Throwable failure) {
-      toComplete.add(() -> callback.accept(null, failure));
+      toComplete.add(() -> complete(null, failure));
     }
 
     @Override
@@ -460,7 +455,7 @@ public final class LeaderRouter {
             to,
             request,
             registry.deadlineAfter(timeout),
-            clientDispatcher(),
+            clientDispatcher,
             (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
           onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
         }

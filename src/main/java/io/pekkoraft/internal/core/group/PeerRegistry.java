@@ -22,7 +22,8 @@ import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
-import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeFormats;
 import io.pekkoraft.internal.core.transport.NodeTransport;
@@ -32,7 +33,7 @@ import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.core.transport.request.LocalExchange;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
-import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Map;
@@ -101,6 +102,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final Set<String> deletions = ConcurrentHashMap.newKeySet();
 
   private volatile RaftNode connectedNode;
+  private volatile @Nullable PekkoCommandCodec codec;
   private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
   private volatile boolean hasTerminated;
 
@@ -112,7 +114,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
    */
   private static final class LocalPeer {
     private final ActorRef<RaftMessage> actor;
-    private final MessageBatcher<ReadRequest<?>> reads;
+    private final MessageBatcher<Request<?>> requests;
 
     /**
      * True if the peer is about to be stopped, in which case client requests are no longer sent to
@@ -122,7 +124,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
     private LocalPeer(ActorRef<RaftMessage> actor) {
       this.actor = actor;
-      this.reads = new MessageBatcher<>(batch -> actor.tell(new ReadBatch(batch)));
+      this.requests = new MessageBatcher<>(batch -> actor.tell(new RequestBatch(batch)));
     }
 
     private boolean acceptsRequests() {
@@ -130,8 +132,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     private void send(ClientMessage request) {
-      if (request instanceof ReadRequest<?> read) {
-        reads.tell(read);
+      if (RequestBatch.accepts(request)) {
+        requests.tell((Request<?>) request);
       } else {
         actor.tell(request);
       }
@@ -179,6 +181,16 @@ public final class PeerRegistry implements Extension, LocalPeers {
    */
   public long nanoTime() {
     return ask.nanoTime();
+  }
+
+  /** Returns the codec for the requests of this actor system, which is created on first use. */
+  PekkoCommandCodec codec() {
+    var result = codec;
+    if (result == null) {
+      result = new PekkoCommandCodec(SerializationExtension.get(system));
+      codec = result;
+    }
+    return result;
   }
 
   /** Returns the deadline of a request that starts now; see {@link LocalAsk#deadlineAfter}. */
@@ -319,7 +331,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var local = peers.get(new PeerKey(group, peer));
     if (local != null && local.acceptsRequests()) {
-      var exchange = new LocalExchange(SerializationExtension.get(system), maxValueBytes);
+      var exchange = new LocalExchange(codec(), maxValueBytes);
       ask.<ClientMessage, R>ask(
           local.actor,
           request -> exchange.send(request, local::send),

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.util.Optional;
 import org.apache.pekko.actor.DeadLetter;
@@ -36,8 +36,8 @@ final class UndeliveredRequests {
       return Behaviors.receive((unused, undelivered) -> {
         if (undelivered.message() instanceof Request<?> request) {
           refuse(request);
-        } else if (undelivered.message() instanceof ReadBatch batch) {
-          batch.reads().take().forEach(UndeliveredRequests::refuse);
+        } else if (undelivered.message() instanceof RequestBatch batch) {
+          batch.requests().take().forEach(UndeliveredRequests::refuse);
         }
         return Behaviors.same();
       });

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects a stored object that has a field which its class does not know, and also lacks a field
@@ -56,7 +57,7 @@ public final class RenamedFields {
    * @param check reads the same data with the {@linkplain #checkingCopyOf checking copy}
    * @throws AmbiguousDataException if a field appears to have been renamed
    */
-  public static <T, X extends Exception> T read(
+  public static <T extends @Nullable Object, X extends Exception> T read(
       ScopedValue.CallableOp<T, X> read, Callable<?> check) throws X {
     var count = UNKNOWN_COUNT.get();
     var before = count[0];

@@ -156,6 +156,13 @@ public final class CborValueSerializer extends JacksonSerializer {
     return IDENTIFIER;
   }
 
+  /** Returns true if the settings make this serializer compress large values. */
+  public boolean isCompressing() {
+    return !JacksonObjectMapperProvider.configForBinding(JACKSON_CBOR, system().settings().config())
+        .getString("compression.algorithm")
+        .equalsIgnoreCase("off");
+  }
+
   public LosslessTypes losslessTypes() {
     return losslessTypes;
   }

@@ -22,14 +22,21 @@ public final class ApplicationCode {
   public static <T> T call(Call<T> code) {
     try {
       return code.run();
-    } catch (ApplicationFailure nested) {
-      throw nested;
     } catch (Throwable thrown) {
-      if (thrown instanceof InterruptedException) {
-        Thread.currentThread().interrupt();
-      }
-      throw new ApplicationFailure(thrown);
+      throw failure(thrown);
     }
+  }
+
+  /**
+   * Returns the exception that {@link #call} throws if the code throws {@code thrown}. Code that
+   * runs for each request uses this method, because the JIT compiler cannot inline the many lambdas
+   * that pass through {@code call}.
+   */
+  public static ApplicationFailure failure(Throwable thrown) {
+    if (thrown instanceof InterruptedException) {
+      Thread.currentThread().interrupt();
+    }
+    return thrown instanceof ApplicationFailure nested ? nested : new ApplicationFailure(thrown);
   }
 
   /**

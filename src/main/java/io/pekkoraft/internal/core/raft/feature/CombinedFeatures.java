@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -20,8 +21,35 @@ import java.util.stream.Stream;
 final class CombinedFeatures implements PeerFeature {
   private final PeerFeature[] features;
 
+  // For each hook that runs per entry or per batch, the few features that implement it.
+  private final PeerFeature[] forbidding;
+  private final PeerFeature[] onPeerMessage;
+  private final PeerFeature[] onWriteProgress;
+  private final PeerFeature[] onApplied;
+  private final PeerFeature[] onStateChanged;
+
   CombinedFeatures(Stream<PeerFeature> features) {
     this.features = features.toArray(PeerFeature[]::new);
+    this.forbidding = implementing("forbids", Action.class);
+    this.onPeerMessage = implementing("onPeerMessage", PeerMessage.class);
+    this.onWriteProgress = implementing("onWriteProgress");
+    this.onApplied = implementing("onApplied", LogIndex.class, LogEntry.class, Outcome.class);
+    this.onStateChanged = implementing("onStateChanged");
+  }
+
+  private PeerFeature[] implementing(String hook, Class<?>... parameters) {
+    var found = new ArrayList<PeerFeature>();
+    try {
+      for (var feature : features) {
+        if (feature.getClass().getMethod(hook, parameters).getDeclaringClass()
+            != PeerFeature.class) {
+          found.add(feature);
+        }
+      }
+    } catch (NoSuchMethodException e) {
+      throw new IllegalStateException("PeerFeature has no hook " + hook + ".", e);
+    }
+    return found.toArray(new PeerFeature[0]);
   }
 
   @Override
@@ -33,7 +61,7 @@ final class CombinedFeatures implements PeerFeature {
 
   @Override
   public boolean forbids(Action action) {
-    for (var feature : features) {
+    for (var feature : forbidding) {
       if (feature.forbids(action)) {
         return true;
       }
@@ -114,7 +142,7 @@ final class CombinedFeatures implements PeerFeature {
 
   @Override
   public void onPeerMessage(PeerMessage message) {
-    for (var feature : features) {
+    for (var feature : onPeerMessage) {
       feature.onPeerMessage(message);
     }
   }
@@ -128,21 +156,21 @@ final class CombinedFeatures implements PeerFeature {
 
   @Override
   public void onWriteProgress() {
-    for (var feature : features) {
+    for (var feature : onWriteProgress) {
       feature.onWriteProgress();
     }
   }
 
   @Override
   public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
-    for (var feature : features) {
+    for (var feature : onApplied) {
       feature.onApplied(index, entry, outcome);
     }
   }
 
   @Override
   public void onStateChanged() {
-    for (var feature : features) {
+    for (var feature : onStateChanged) {
       feature.onStateChanged();
     }
   }

@@ -23,6 +23,7 @@ import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedCommand;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -288,8 +289,8 @@ public final class CommandAdmission {
   }
 
   /**
-   * Serializes a command, and checks that it is within the size limit and, normally, that it can be
-   * deserialized.
+   * Serializes a command unless its sender has done so, and checks that it is within the size limit
+   * and, normally, that it can be deserialized.
    *
    * @param command the command; null for a request that only opens, keeps alive or closes a client
    *     session
@@ -306,7 +307,10 @@ public final class CommandAdmission {
     try {
       // The codec normally also deserializes the command, because a committed command that no peer
       // can deserialize would block all peers.
-      encoded = context.codec().encodeProposal(command);
+      encoded =
+          command instanceof SerializedCommand<?> serialized
+              ? serialized.readBackWith(context.codec())
+              : context.codec().encodeProposal(command);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,

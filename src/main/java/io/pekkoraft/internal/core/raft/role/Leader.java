@@ -39,6 +39,7 @@ import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.ClientMessage.SessionRequest;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
 import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
@@ -98,13 +99,13 @@ final class Leader extends Role {
     return withCommonRules(
         newReceiveBuilder()
             // Figure 2: append commands, replicate and commit them, and send heartbeats.
-            .onMessage(Propose.class, stay(this::onPropose))
+            .onMessage(Propose.class, stay(request -> onRequests(List.of(request))))
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, stay(this::onAppendRejected))
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
             .onMessage(FromLeader.class, this::onOtherLeader)
             // Client sessions and reads from followers (thesis §6.3, §6.4).
-            .onMessage(SessionRequest.class, stay(this::onSessionRequest))
+            .onMessage(SessionRequest.class, stay(request -> onRequests(List.of(request))))
             .onMessage(ReadIndexRequest.class, stay(reads::onReadIndexRequest))
             // Followers that are far behind (§7).
             .onMessage(JournalRead.class, stay(replicator::onJournalRead))
@@ -165,12 +166,22 @@ final class Leader extends Role {
   // 2. The leader appends a client's command to its log, and replies when it has applied that
   // entry to its state machine (§5.3).
 
-  private void onPropose(Propose<?> request) {
-    heartbeats.sendIfOverdue();
-    if (features.forbids(Action.ACCEPT_COMMANDS)) {
-      redirect(request);
-    } else {
-      commands.append(request, transfer.successor());
+  @Override
+  void onRequests(List<Request<?>> requests) {
+    var acceptsCommands = !features.forbids(Action.ACCEPT_COMMANDS);
+    for (var request : requests) {
+      if (request instanceof ReadRequest<?> read) {
+        onRead(read);
+        continue;
+      }
+      heartbeats.sendIfOverdue();
+      if (!acceptsCommands) {
+        redirect(request);
+      } else if (request instanceof Propose<?> propose) {
+        commands.append(propose, transfer.successor());
+      } else {
+        sessions.append((SessionRequest<?>) request, transfer.successor());
+      }
     }
   }
 
@@ -271,16 +282,7 @@ final class Leader extends Role {
     throw twoLeaders(message.from());
   }
 
-  // Client sessions and reads (thesis §6.3, §6.4).
-
-  private void onSessionRequest(SessionRequest<?> request) {
-    heartbeats.sendIfOverdue();
-    if (features.forbids(Action.ACCEPT_COMMANDS)) {
-      redirect(request);
-    } else {
-      sessions.append(request, transfer.successor());
-    }
-  }
+  // Reads (thesis §6.4).
 
   @Override
   void onRead(ReadRequest<?> request) {

@@ -21,7 +21,7 @@ import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
-import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.ExportForBackup;
@@ -137,7 +137,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onMessage(ClientMessage.TakeSnapshot.class, request -> refuseSnapshot(request.replyTo()))
         .onMessage(ExportForBackup.class, request -> refuseSnapshot(request.replyTo()))
         .onMessage(ClientMessage.Request.class, this::onRequest)
-        .onMessage(ReadBatch.class, this::onReadBatch)
+        .onMessage(RequestBatch.class, this::onRequestBatch)
         .onMessage(ClientMessage.GetStatus.class, this::onGetStatus)
         .onMessage(SelfMessage.Inspect.class, this::onInspect)
         .onMessage(ClientMessage.Explain.class, this::onExplain)
@@ -317,8 +317,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  private Behavior<RaftMessage> onReadBatch(ReadBatch batch) {
-    batch.reads().take().forEach(this::onRequest);
+  private Behavior<RaftMessage> onRequestBatch(RequestBatch batch) {
+    batch.requests().take().forEach(this::onRequest);
     return this;
   }
 

@@ -21,7 +21,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
-import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ContinueApplying;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Flush;
@@ -118,8 +118,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
             .onMessage(FromHandlers.class, stay(result -> result.action().run()))
             .onMessage(RetryApply.class, stay(retry -> retryApplying()))
-            // Answer the reads of clients.
-            .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
+            // Serve the requests of clients.
+            .onMessage(RequestBatch.class, stay(batch -> onRequests(batch.requests().take())))
             .onMessage(ReadRequest.class, stay(this::onRead));
     // The other handlers answer status requests, and redirect clients to the leader.
     return become.otherHandlers().addTo(rules, this).build();
@@ -437,6 +437,17 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   void onApplyFailed() {}
 
   // Clients (§8).
+
+  /** Handles the requests of a {@link RequestBatch}. Only a leader serves more than the reads. */
+  void onRequests(List<Request<?>> requests) {
+    for (var request : requests) {
+      if (request instanceof ReadRequest<?> read) {
+        onRead(read);
+      } else {
+        redirect(request);
+      }
+    }
+  }
 
   /**
    * Answers a read at once if this peer's state is recent enough for the requested consistency, and

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -40,6 +41,7 @@ public final class Deserializer implements Extension {
   private final Serialization serialization;
   private final CborValueSerializer valueSerializer;
   private final DeclaredResults declaredResults;
+  private final KnownClasses knownClasses;
   private final boolean lacksRemoting;
   private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
@@ -56,6 +58,7 @@ public final class Deserializer implements Extension {
     this.serialization = SerializationExtension.get(system);
     this.valueSerializer = CborValueSerializer.of(serialization);
     this.declaredResults = new DeclaredResults(serialization);
+    this.knownClasses = new KnownClasses(valueSerializer);
     this.lacksRemoting = NoActorRefs.appliesTo(system.settings().config());
   }
 
@@ -68,6 +71,10 @@ public final class Deserializer implements Extension {
 
   DeclaredResults declaredResults() {
     return declaredResults;
+  }
+
+  KnownClasses knownClasses() {
+    return knownClasses;
   }
 
   public static Deserializer of(Serialization serialization) {
@@ -148,14 +155,13 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * Checks whether {@code bytes} is deserialized as a value that differs from {@code written}. A
-   * difference normally causes a warning in the log. The check applies only to Jackson serializers,
-   * and normally only to a sample of their values; see {@link ChangedValueWarning}.
+   * Checks whether {@code readBack} returns a value that differs from {@code written}. A difference
+   * normally causes a warning in the log. The check applies only to Jackson serializers, and
+   * normally only to a sample of their values; see {@link ChangedValueWarning}.
    */
-  void warnIfChanged(Object written, byte[] bytes, Serializer serializer, String manifest) {
+  void warnIfChanged(Object written, Serializer serializer, Supplier<Object> readBack) {
     if (JacksonSerializers.mapperOf(serializer).isPresent()) {
-      changedValues.sample(
-          serializer, written, () -> readResult(bytes, serializer.identifier(), manifest));
+      changedValues.sample(serializer, written, readBack);
     }
   }
 
@@ -188,6 +194,9 @@ public final class Deserializer implements Extension {
     var extended = new LinkedHashMap<>(readers);
     extended.put(format, reader);
     readers = extended;
+    if (format.serializerId() == CborValueSerializer.IDENTIFIER) {
+      knownClasses.read(reader.getValueType().getRawClass(), format.manifest(), reader);
+    }
   }
 
   /**

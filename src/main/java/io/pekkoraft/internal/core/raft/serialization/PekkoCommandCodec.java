@@ -8,6 +8,7 @@ import io.pekkoraft.internal.core.common.digest.StateDigest;
 import io.pekkoraft.internal.core.common.digest.UndeclaredTypes;
 import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.jackson.MissingTypeIds;
+import io.pekkoraft.internal.core.common.jackson.SmallValues;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
@@ -16,20 +17,18 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.PartialHandler;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandShape;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedCommand;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the application's objects, such as commands, queries and results, to and from bytes with
@@ -49,12 +48,14 @@ import org.apache.pekko.serialization.Serializers;
  */
 public final class PekkoCommandCodec implements CommandCodec {
   private static final int MAX_MANIFEST_BYTES = 0xFFFF;
+  private static final int PREFIX_BYTES = Integer.BYTES + Short.BYTES;
 
   private final Serialization serialization;
   private final Deserializer deserializer;
+  private final CborValueSerializer valueSerializer;
+  private final KnownClasses known;
   private final UndeclaredTypes undeclared;
   private final boolean isRelease030;
-  private final ManifestCache manifests = new ManifestCache();
 
   /**
    * The fields of a non-empty payload. Code that has no actor system, such as the command-line
@@ -62,17 +63,13 @@ public final class PekkoCommandCodec implements CommandCodec {
    */
   public record Parts(int serializerId, String manifest, byte[] bytes) {
     public static Parts of(Bytes payload) {
-      return of(payload, manifest -> new String(manifest, StandardCharsets.UTF_8));
-    }
-
-    private static Parts of(Bytes payload, Function<byte[], String> text) {
       var in = payload.buffer();
       var serializerId = in.getInt();
       var manifest = new byte[Short.toUnsignedInt(in.getShort())];
       in.get(manifest);
       var bytes = new byte[in.remaining()];
       in.get(bytes);
-      return new Parts(serializerId, text.apply(manifest), bytes);
+      return new Parts(serializerId, new String(manifest, StandardCharsets.UTF_8), bytes);
     }
   }
 
@@ -83,6 +80,8 @@ public final class PekkoCommandCodec implements CommandCodec {
   private PekkoCommandCodec(Serialization serialization, boolean isRelease030) {
     this.serialization = serialization;
     this.deserializer = Deserializer.of(serialization);
+    this.valueSerializer = deserializer.declaredResults().serializer();
+    this.known = deserializer.knownClasses();
     this.undeclared = new UndeclaredTypes(serialization);
     this.isRelease030 = isRelease030;
   }
@@ -108,6 +107,31 @@ public final class PekkoCommandCodec implements CommandCodec {
     return MissingTypeIds.readAsDefault(() -> encode(command, true, true));
   }
 
+  /**
+   * Serializes and checks a command on its sender's thread. A command that fails is returned
+   * unchanged, so that the leader or the transport rejects and counts it like any other command.
+   *
+   * @param isForLocalPeer whether to add the deserialized copy that the leader needs
+   */
+  public <R> Command<R> serialize(Command<R> command, boolean isForLocalPeer) {
+    try {
+      return new SerializedCommand<>(
+          command.getClass(),
+          isForLocalPeer ? encodeProposal(command) : new Encoded(encodeRequest(command), null));
+    } catch (ApplicationFailure reportedLater) {
+      return command;
+    }
+  }
+
+  @Override
+  public @Nullable Object readBack(Bytes payload) {
+    var isOwnType =
+        ApplicationCode.call(() ->
+            serialization.serializerByIdentity().apply(payload.buffer().getInt())
+                instanceof ManifestSerializer);
+    return isOwnType ? null : decode(payload);
+  }
+
   @Override
   public Optional<String> changeOfTimer(Object command, Encoded encoded) {
     return ApplicationCode.call(() ->
@@ -120,8 +144,8 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (payload.size() == 0) {
       return payload;
     }
-    var in = payload.buffer();
-    var manifestBytes = Short.toUnsignedInt(in.getShort(in.position() + Integer.BYTES));
+    var at = payload.offset() + Integer.BYTES;
+    var manifestBytes = (payload.array()[at] & 0xFF) << 8 | (payload.array()[at + 1] & 0xFF);
     return new Bytes(
         payload.array(), payload.offset(), Integer.BYTES + Short.BYTES + manifestBytes);
   }
@@ -161,7 +185,9 @@ public final class PekkoCommandCodec implements CommandCodec {
    * deserialized as a different value. Only the sender can check this, because it has the original.
    */
   public Bytes encodeRequest(Object request) {
-    return encode(request, false, true).bytes();
+    return request instanceof SerializedCommand<?> serialized
+        ? serialized.bytes()
+        : encode(request, false, true).bytes();
   }
 
   /**
@@ -169,7 +195,11 @@ public final class PekkoCommandCodec implements CommandCodec {
    * take a {@linkplain MissingTypeIds missing type id} for the default type.
    */
   public Object decodeRequest(Bytes payload) {
-    return ApplicationCode.call(() -> read(payload, /* isResult= */ false));
+    try {
+      return read(payload, /* isResult= */ false);
+    } catch (Throwable thrown) {
+      throw ApplicationCode.failure(thrown);
+    }
   }
 
   @Override
@@ -185,8 +215,8 @@ public final class PekkoCommandCodec implements CommandCodec {
       var serializer = results.serializer();
       var manifest = DeclaredResults.manifestOf(request);
       var bytes = results.write(result, request);
-      deserializer.warnIfChanged(result, bytes, serializer, manifest);
-      var payload = payloadOf(serializer, manifest.getBytes(StandardCharsets.UTF_8), bytes);
+      var payload = payloadOf(header(serializer.identifier(), manifest), bytes);
+      deserializer.warnIfChanged(result, serializer, () -> read(payload, /* isResult= */ true));
       if (!results.isKept(result, request)) {
         requireSameIfReadable(serializer, result, payload);
       }
@@ -244,6 +274,16 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   /**
+   * Returns true if serializing and deserializing the value is certain to succeed, and to yield a
+   * value that behaves in the same way.
+   */
+  public boolean isSameAsItsCopy(Object value) {
+    return known.hasRoundTripped(value.getClass())
+        && valueSerializer.losslessTypes().isKept(value)
+        && SmallValues.isSmallAndImmutable(value);
+  }
+
+  /**
    * Returns true if {@code result} is an enum constant or a boxed primitive that can be serialized,
    * either because a serializer is bound to its class or because {@code request} declares that
    * class as its result type.
@@ -270,65 +310,81 @@ public final class PekkoCommandCodec implements CommandCodec {
    *     while an entry is applied, because the entry may have been acknowledged without that check
    */
   private Encoded encode(Object value, boolean mustReadBack, boolean mustBeKept) {
-    return ApplicationCode.call(() ->
-        JacksonSerializers.withActorRefs(
-            serialization.system(), () -> write(value, mustReadBack, mustBeKept)));
+    try {
+      return JacksonSerializers.withActorRefs(
+          serialization.system(), () -> write(value, mustReadBack, mustBeKept));
+    } catch (Throwable thrown) {
+      throw ApplicationCode.failure(thrown);
+    }
   }
 
   private Encoded write(Object value, boolean mustReadBack, boolean mustBeKept) throws IOException {
     if (value instanceof Done) {
       return new Encoded(Bytes.EMPTY, value);
     }
-    var serializer = serialization.findSerializerFor(value);
-    if (isRelease030 && serializer instanceof CborValueSerializer current) {
-      serializer = current.predecessor(serialization);
+    var direct = isRelease030 ? null : known.tryWrite(value);
+    var serializer = direct == null ? serializerOf(value) : valueSerializer;
+    var payload = direct == null ? writeWithPekko(serializer, value) : direct;
+    var copy = mustReadBack ? requireReadable(serializer, payload) : null;
+    if (mustBeKept && serializer instanceof CborValueSerializer) {
+      RoundTrip.requireKept(
+          serializer, value, () -> mustReadBack ? copy : read(payload, /* isResult= */ false));
+    } else {
+      deserializer.warnIfChanged(value, serializer, () -> read(payload, /* isResult= */ true));
     }
+    return new Encoded(payload, copy);
+  }
+
+  private Serializer serializerOf(Object value) {
+    var serializer = serialization.findSerializerFor(value);
+    return isRelease030 && serializer instanceof CborValueSerializer current
+        ? current.predecessor(serialization)
+        : serializer;
+  }
+
+  private Bytes writeWithPekko(Serializer serializer, Object value) {
     if (!(serializer instanceof CborValueSerializer || serializer instanceof ManifestSerializer)) {
       deserializer.requireUsableRefs(value);
     }
-    var manifestText = Serializers.manifestFor(serializer, value);
-    var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
-    if (manifest.length > MAX_MANIFEST_BYTES) {
+    var header = header(serializer.identifier(), Serializers.manifestFor(serializer, value));
+    if (header.length - PREFIX_BYTES > MAX_MANIFEST_BYTES) {
       throw new IllegalArgumentException(
           "The manifest of "
               + value.getClass().getName()
               + " must have at most "
               + MAX_MANIFEST_BYTES
               + " bytes, but its serializer returned "
-              + manifest.length
+              + (header.length - PREFIX_BYTES)
               + ".");
     }
-    var bytes = serializer.toBinary(value);
-    Object readBack = null;
-    if (mustReadBack) {
-      readBack =
-          isRelease030
-              ? deserializer.requireReadableInRelease030(bytes, serializer, manifestText)
-              : deserializer.requireReadable(bytes, serializer, manifestText);
+    var payload = payloadOf(header, serializer.toBinary(value));
+    if (serializer instanceof CborValueSerializer) {
+      known.written(value.getClass(), header);
     }
-    if (mustBeKept && serializer instanceof CborValueSerializer) {
-      var copy = readBack;
-      RoundTrip.requireKept(
-          serializer,
-          value,
-          () ->
-              mustReadBack
-                  ? copy
-                  : deserializer.read(bytes, CborValueSerializer.IDENTIFIER, manifestText));
-    } else {
-      deserializer.warnIfChanged(value, bytes, serializer, manifestText);
-    }
-    return new Encoded(payloadOf(serializer, manifest, bytes), readBack);
+    return payload;
   }
 
-  private static Bytes payloadOf(Serializer serializer, byte[] manifest, byte[] bytes) {
+  private @Nullable Object requireReadable(Serializer serializer, Bytes payload) {
+    if (isRelease030) {
+      var parts = Parts.of(payload);
+      return deserializer.requireReadableInRelease030(parts.bytes(), serializer, parts.manifest());
+    }
+    return serializer instanceof ManifestSerializer ? null : read(payload, /* isResult= */ false);
+  }
+
+  /** Returns the part of a payload that precedes the output of the serializer. */
+  static byte[] header(int serializerId, String manifest) {
+    var text = manifest.getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.allocate(PREFIX_BYTES + text.length)
+        .putInt(serializerId)
+        .putShort((short) text.length)
+        .put(text)
+        .array();
+  }
+
+  private static Bytes payloadOf(byte[] header, byte[] bytes) {
     return Bytes.wrap(
-        ByteBuffer.allocate(Integer.BYTES + Short.BYTES + manifest.length + bytes.length)
-            .putInt(serializer.identifier())
-            .putShort((short) manifest.length)
-            .put(manifest)
-            .put(bytes)
-            .array());
+        ByteBuffer.allocate(header.length + bytes.length).put(header).put(bytes).array());
   }
 
   @Override
@@ -345,38 +401,14 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (payload.size() == 0) {
       return Done.done();
     }
-    var parts = Parts.of(payload, manifests::decode);
+    var value = known.tryRead(payload);
+    return value == null ? readWithPekko(payload, isResult) : value;
+  }
+
+  private Object readWithPekko(Bytes payload, boolean isResult) {
+    var parts = Parts.of(payload);
     return isResult
         ? deserializer.readResult(parts.bytes(), parts.serializerId(), parts.manifest())
         : deserializer.read(parts.bytes(), parts.serializerId(), parts.manifest());
-  }
-
-  /**
-   * Caches the most recently decoded manifest strings, because the commands, events and states of a
-   * group usually have only a few types.
-   */
-  private static final class ManifestCache {
-    private static final int MAX_CACHED = 8;
-
-    private record Manifest(byte[] bytes, String text) {}
-
-    /** Replaced as a whole. A lost update only causes another miss. */
-    private volatile List<Manifest> cached = List.of();
-
-    String decode(byte[] bytes) {
-      for (var manifest : cached) {
-        if (Arrays.equals(manifest.bytes(), bytes)) {
-          return manifest.text();
-        }
-      }
-      var next = new ArrayList<>(cached);
-      if (next.size() == MAX_CACHED) {
-        next.removeFirst();
-      }
-      var manifest = new Manifest(bytes, new String(bytes, StandardCharsets.UTF_8));
-      next.add(manifest);
-      cached = next;
-      return manifest.text();
-    }
   }
 }

@@ -31,6 +31,7 @@ import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.raft.protocol.KeyPage;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedCommand;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.core.transport.NodeMessage;
@@ -176,9 +177,9 @@ public final class ClientMessageFormat {
    */
   static @Nullable Class<?> applicationTypeOf(ClientMessage request) {
     if (request instanceof Propose<?> propose) {
-      return propose.command().getClass();
+      return SerializedCommand.typeOf(propose.command());
     } else if (request instanceof ProposeOnce<?> once) {
-      return once.command().getClass();
+      return SerializedCommand.typeOf(once.command());
     }
     return request instanceof ClientMessage.ReadRequest<?> read ? read.query().getClass() : null;
   }

@@ -16,7 +16,6 @@ import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.pattern.StatusReply;
-import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Without this copy, a result that has no serializer would pass all tests in a single JVM, and
  * would work in production only until another node became the leader.
  *
- * <p>A command is not copied here, because the leader serializes it for the log anyway. Values that
- * are known to survive serialization unchanged, such as the results of the library's replicated
- * Pekko Persistence journal, are not copied either.
+ * <p>A command is not copied here, because it is serialized for the log anyway. Values that are
+ * known to survive serialization unchanged, such as small records of strings and numbers, are not
+ * copied either.
  */
 public final class LocalExchange {
   /**
@@ -37,7 +36,7 @@ public final class LocalExchange {
    */
   private static final int MAX_UNCHECKED_STRING_LENGTH = 1024;
 
-  private final Serialization serialization;
+  private final PekkoCommandCodec codec;
   private final long maxBytes;
 
   /**
@@ -51,8 +50,8 @@ public final class LocalExchange {
    *
    * @param maxBytes the maximum serialized size of a value that can be sent between nodes
    */
-  public LocalExchange(Serialization serialization, long maxBytes) {
-    this.serialization = serialization;
+  public LocalExchange(PekkoCommandCodec codec, long maxBytes) {
+    this.codec = codec;
     this.maxBytes = maxBytes;
   }
 
@@ -63,7 +62,7 @@ public final class LocalExchange {
    */
   public void send(ClientMessage request, Consumer<ClientMessage> peer) {
     requestType = ClientMessageFormat.applicationTypeOf(request);
-    if (!(request instanceof ReadRequest<?> read)) {
+    if (!(request instanceof ReadRequest<?> read) || codec.isSameAsItsCopy(read.query())) {
       peer.accept(request);
       return;
     }
@@ -87,7 +86,6 @@ public final class LocalExchange {
 
   @SuppressWarnings("unchecked") // The copy has the class of the query.
   private <R> Query<R> copyOf(Query<R> query) {
-    var codec = new PekkoCommandCodec(serialization);
     if (codec.isOwnType(query)) {
       return query;
     }
@@ -125,7 +123,7 @@ public final class LocalExchange {
     }
     var indexed = status.getValue() instanceof IndexedResult<?> it ? it : null;
     var result = indexed == null ? status.getValue() : indexed.result();
-    if (isAlwaysUnchanged(result)) {
+    if (isAlwaysUnchanged(result) || codec.isSameAsItsCopy(result)) {
       return reply;
     }
     try {
@@ -146,7 +144,6 @@ public final class LocalExchange {
   }
 
   private Object copyOfResult(Object result) {
-    var codec = new PekkoCommandCodec(serialization);
     if (codec.isOwnType(result) || codec.isSerializableConstant(result, requestType)) {
       return result;
     }

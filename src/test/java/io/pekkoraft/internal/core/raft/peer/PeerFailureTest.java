@@ -13,14 +13,14 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.MessageBatcher;
-import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
-import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftMessage;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -104,28 +104,28 @@ class PeerFailureTest {
   }
 
   @Test
-  @DisplayName("each read of a batch to a stopped peer gets an error")
-  void readBatchAfterStop() {
+  @DisplayName("each request of a batch to a stopped peer gets an error")
+  void batchAfterStop() {
     var peer = spawnLeader("stopped-with-reads", SumMachine::new);
     kit.stop(peer);
 
-    requireReadBatchRefused(peer);
+    requireRequestBatchRefused(peer);
   }
 
   @Test
-  @DisplayName("each read of a batch to a peer that has no group yet gets an error")
-  void readBatchWhileJoining() {
+  @DisplayName("each request of a batch to a peer that has no group yet gets an error")
+  void batchWhileJoining() {
     var founders = PeerId.setOf("p1", "p2", "p3");
 
-    requireReadBatchRefused(kit.spawn(Raft.create("joining", P1, founders, SumMachine::new)));
+    requireRequestBatchRefused(kit.spawn(Raft.create("joining", P1, founders, SumMachine::new)));
   }
 
-  private void requireReadBatchRefused(ActorRef<ClientMessage> peer) {
+  private void requireRequestBatchRefused(ActorRef<ClientMessage> peer) {
     var replies = kit.<StatusReply<Long>>createTestProbe();
-    var batches = new ArrayList<ReadBatch>();
-    var batcher = new MessageBatcher<ReadRequest<?>>(batch -> batches.add(new ReadBatch(batch)));
+    var batches = new ArrayList<RequestBatch>();
+    var batcher = new MessageBatcher<Request<?>>(batch -> batches.add(new RequestBatch(batch)));
     batcher.tell(new Read<>(new SumMachine.Get(), replies.getRef()));
-    batcher.tell(new Read<>(new SumMachine.Get(), replies.getRef()));
+    batcher.tell(new Propose<>(new Add(1), replies.getRef()));
 
     batches.forEach(peer.<RaftMessage>unsafeUpcast()::tell);
 

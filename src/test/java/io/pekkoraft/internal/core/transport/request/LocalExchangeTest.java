@@ -7,6 +7,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -38,7 +39,9 @@ class LocalExchangeTest {
 
   /** An exchange that can copy no value of more than {@code maxBytes}. */
   private <R> StatusReply<R> replyTo(Command<R> command, R result, int maxBytes) {
-    var exchange = new LocalExchange(SerializationExtension.get(kit.system()), maxBytes);
+    var exchange =
+        new LocalExchange(
+            new PekkoCommandCodec(SerializationExtension.get(kit.system())), maxBytes);
     exchange.send(new Propose<>(command, kit.system().ignoreRef()), request -> {});
     return exchange.copyOfReply(StatusReply.success(result));
   }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.rules.apply;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.CommandContext;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
 import io.pekkoraft.Keys;
@@ -107,14 +108,9 @@ public final class Applier<State> {
       CommandCodec codec,
       Predicate<Object> isChangedInPlace,
       MutationCheck mutations) {
-    var commands = ApplicationCode.call(machine::commandHandler);
-    var queries = ApplicationCode.call(machine::queryHandler);
-    this.commandHandler =
-        (context, before, command) ->
-            mutations.call(before, command, () -> commands.handle(context, before, command));
-    this.queryHandler =
-        (current, query) -> mutations.call(current, query, () -> queries.answer(current, query));
-    this.supported = commands instanceof PartialHandler partial ? partial : _ -> true;
+    this.commandHandler = ApplicationCode.call(machine::commandHandler);
+    this.queryHandler = ApplicationCode.call(machine::queryHandler);
+    this.supported = commandHandler instanceof PartialHandler partial ? partial : _ -> true;
     this.mutations = mutations;
     this.codec = codec;
     this.legacyCodec = codec.asInRelease030();
@@ -460,14 +456,13 @@ public final class Applier<State> {
     lastChanged = index;
     var known = decoded.take(index);
     var command = known == null ? decode(payload) : known;
-    ApplicationCode.Call<Effect<?, State>> handler =
-        () ->
-            Objects.requireNonNull(
-                commandHandler.handle(runtime.contextOf(index, term), state, command),
-                "The command handler must not return null.");
     Effect<?, State> effect;
     try {
-      effect = runtime.hasLegacyRules() ? LegacyRules.call(handler) : ApplicationCode.call(handler);
+      var context = runtime.contextOf(index, term);
+      effect =
+          runtime.hasLegacyRules()
+              ? LegacyRules.call(() -> handle(context, command))
+              : handle(context, command);
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {
         mayHaveChanged = true;
@@ -493,6 +488,16 @@ public final class Applier<State> {
     }
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null, command.getClass());
+  }
+
+  private Effect<?, State> handle(CommandContext context, Command<?> command) {
+    try {
+      return Objects.requireNonNull(
+          mutations.call(state, command, () -> commandHandler.handle(context, state, command)),
+          "The command handler must not return null.");
+    } catch (Throwable thrown) {
+      throw ApplicationCode.failure(thrown);
+    }
   }
 
   /**
@@ -559,14 +564,14 @@ public final class Applier<State> {
   @SuppressWarnings("unchecked") // The state belongs to this applier's state machine.
   public Object answer(Object machineState, Query<?> query) {
     try {
-      return ApplicationCode.call(() ->
-          Objects.requireNonNull(
-              queryHandler.answer((State) machineState, query),
-              "The query handler must not return null."));
-    } catch (ApplicationFailure e) {
+      return Objects.requireNonNull(
+          mutations.call(
+              machineState, query, () -> queryHandler.answer((State) machineState, query)),
+          "The query handler must not return null.");
+    } catch (Throwable thrown) {
       // Return every kind of failure to the client. The states cannot diverge, because a query
       // changes nothing and runs only on this peer.
-      throw handlerFailed("query", e);
+      throw handlerFailed("query", ApplicationCode.failure(thrown));
     }
   }
 

@@ -75,6 +75,16 @@ public interface CommandCodec {
   }
 
   /**
+   * Checks that a serialized command can be deserialized, and returns the copy as in {@link
+   * Encoded#readBack}.
+   *
+   * @throws ApplicationFailure if the bytes cannot be deserialized
+   */
+  default @Nullable Object readBack(Bytes payload) {
+    return decode(payload);
+  }
+
+  /**
    * Describes how serialization has changed the command of a timer, or returns empty if it has not.
    *
    * @param encoded the result of {@link #encodeAndReadBack}

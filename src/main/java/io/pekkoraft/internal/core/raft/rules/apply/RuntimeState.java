@@ -171,9 +171,12 @@ public record RuntimeState(
   }
 
   CommandContext contextOf(LogIndex index, Term term) {
-    return CommandContext.of(index, term)
-        .withTimestamp(EpochMicros.instantOfMillis(stamp.wallMillis()))
-        .withVersion(version)
-        .withRestoredAt(restoredAt);
+    var context =
+        CommandContext.of(index, term)
+            .withTimestamp(EpochMicros.instantOfMillis(stamp.wallMillis()));
+    // Most groups keep the defaults, and then need no further copies.
+    return version == context.version() && restoredAt.equals(context.restoredAt())
+        ? context
+        : context.withVersion(version).withRestoredAt(restoredAt);
   }
 }
