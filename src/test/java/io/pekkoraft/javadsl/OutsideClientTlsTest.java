@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.OutsideClients.seed;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -54,8 +55,7 @@ class OutsideClientTlsTest {
   }
 
   private String clientAuthority() {
-    return "\npekko-raft.tls.client-authority = \"%s\""
-        .formatted(directory.resolve("clients-ca.crt"));
+    return certificates.clientAuthority();
   }
 
   private void startNode(String settings) {
@@ -81,12 +81,11 @@ class OutsideClientTlsTest {
   }
 
   /** Returns true if the node completes the handshake of a connection between nodes. */
-  private boolean isAcceptedAsNode(TlsFiles files) throws IOException {
+  private boolean isAcceptedAsNode(TlsFiles files) throws Exception {
     var port = address.getPort().orElseThrow();
     try (var socket =
         (SSLSocket)
-            files
-                .context()
+            Certificates.insisting(files)
                 .getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), port)) {
       // Before TLS 1.3, the handshake ends only after the server has checked the certificate.
@@ -116,16 +115,9 @@ class OutsideClientTlsTest {
     awaitRefusal(
         certificates.settings("app") + "\npekko-raft.tls.cluster-name = other", "not for other");
 
-    // Even a client certificate with the name of the cluster does not open a node's connection.
-    certificates.openssl(
-        "req -x509 -new -key app.key -subj /CN=pekko-raft -CA clients-ca.crt -CAkey clients-ca.key"
-            + " -out impostor.crt");
-    var app = certificates.of("app");
-    var impostor =
-        new TlsFiles(directory.resolve("impostor.crt"), app.privateKey(), app.authority());
     assertThat(isAcceptedAsNode(certificates.of("n1"))).isTrue();
-    assertThat(isAcceptedAsNode(app)).isFalse();
-    assertThat(isAcceptedAsNode(impostor)).isFalse();
+    assertThat(isAcceptedAsNode(certificates.of("app"))).isFalse();
+    assertThat(isAcceptedAsNode(certificates.impostorOf("app"))).isFalse();
   }
 
   @Test
@@ -152,6 +144,51 @@ class OutsideClientTlsTest {
           .hasMessageContaining("could act as a node or an operator");
       nodes.stop("n1");
     }
+  }
+
+  @Test
+  @DisplayName("a reload that would make one authority trusted for nodes and clients is refused")
+  void sharedAuthorityAfterReload() throws Exception {
+    Certificates.in(directory, "--client", "operator");
+    startNode(certificates.settings("n1") + clientAuthority());
+    var ofNodes = Files.readString(directory.resolve("ca.crt"));
+    var both = ofNodes + Files.readString(directory.resolve("clients-ca.crt"));
+
+    Files.writeString(directory.resolve("ca.crt"), both);
+    assertThat(isAcceptedAsNode(certificates.impostorOf("app"))).isFalse();
+    assertThat(isAcceptedAsNode(certificates.of("n1"))).isTrue();
+
+    Files.writeString(directory.resolve("ca.crt"), ofNodes);
+    Files.writeString(directory.resolve("clients-ca.crt"), both);
+    awaitRefusal(certificates.settings("operator"), "certificate");
+    var client = connect(clients.start(certificates.settings("app")));
+    assertThat(await(client.propose(new Add(1)))).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a client is no node even if an intermediate authority links the two authorities")
+  void linkedAuthorities() throws Exception {
+    var authority = "req -x509 -new -addext basicConstraints=critical,CA:true ";
+    certificates.openssl(
+        authority
+            + "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout mid.key -subj /CN=mid"
+            + " -CA ca.crt -CAkey ca.key -out mid.crt");
+    certificates.openssl(
+        authority
+            + "-key clients-ca.key -subj /CN=clients -CA mid.crt -CAkey mid.key -out"
+            + " clients-ca.crt");
+    var impostor = certificates.impostorOf("app");
+    for (var issuer : List.of("clients-ca.crt", "mid.crt")) {
+      Files.write(impostor.certificate(), Files.readAllBytes(directory.resolve(issuer)), APPEND);
+    }
+    startNode(certificates.settings("n1"));
+    assertThat(isAcceptedAsNode(impostor)).as("without client-authority").isTrue();
+    nodes.stop("n1");
+
+    startNode(certificates.settings("n1") + clientAuthority());
+
+    assertThat(isAcceptedAsNode(impostor)).isFalse();
+    assertThat(isAcceptedAsNode(certificates.of("n1"))).isTrue();
   }
 
   @Test

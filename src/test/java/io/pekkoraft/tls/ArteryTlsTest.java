@@ -46,8 +46,10 @@ class ArteryTlsTest {
             "--node",
             "n2=127.0.0.1",
             "--client",
-            "alice");
-    node = startNode(certificates.settings("n1"));
+            "alice",
+            "--outside-client",
+            "app");
+    node = startNode(certificates.settings("n1") + certificates.clientAuthority());
     probe = node.createTestProbe();
   }
 
@@ -116,6 +118,16 @@ class ArteryTlsTest {
         .as("open with a certificate")
         .isTrue();
     assertThat(staysOpen(withoutCertificate(), TIMEOUT)).as("open without a certificate").isFalse();
+  }
+
+  @Test
+  @DisplayName("the certificate of an outside client is rejected, even with the cluster's name")
+  void outsideClient() throws Exception {
+    for (var files : List.of(certificates.of("app"), certificates.impostorOf("app"))) {
+      assertThat(staysOpen(Certificates.insisting(files), TIMEOUT)).isFalse();
+    }
+    var member = Certificates.insisting(certificates.of("n2"));
+    assertThat(staysOpen(member, Duration.ofSeconds(1))).isTrue();
   }
 
   /** A TLS context that trusts every certificate and has none. */

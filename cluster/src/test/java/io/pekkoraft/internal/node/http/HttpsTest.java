@@ -49,11 +49,21 @@ class HttpsTest {
   @BeforeAll
   void serve() {
     certificates =
-        Certificates.in(directory.resolve("ours"), "--node", "n1=127.0.0.1", "--client", "alice");
+        Certificates.in(
+            directory.resolve("ours"),
+            "--node",
+            "n1=127.0.0.1",
+            "--client",
+            "alice",
+            "--outside-client",
+            "app");
     kit =
         ActorTestKit.create(
             ConfigFactory.parseString(
-                    certificates.settings("n1") + ", pekko-raft.http.admin-token = " + SECRET)
+                    certificates.settings("n1")
+                        + certificates.clientAuthority()
+                        + ", pekko-raft.http.admin-token = "
+                        + SECRET)
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     var route = Directives.concat(new AdminRoute().route(), Directives.complete("served"));
     port =
@@ -128,6 +138,15 @@ class HttpsTest {
             theirs.certificate(), theirs.privateKey(), certificates.of("alice").authority());
     assertThatThrownBy(() -> send(client(trusting.context()), "GET", "/kv/a"))
         .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  @DisplayName("the certificate of an outside client gives no access")
+  void outsideClient() throws Exception {
+    var operator = client(Certificates.insisting(certificates.of("alice")));
+    assertThat(send(operator, "GET", "/kv/a").statusCode()).isEqualTo(200);
+    var outside = client(Certificates.insisting(certificates.of("app")));
+    assertThatThrownBy(() -> send(outside, "GET", "/kv/a")).isInstanceOf(IOException.class);
   }
 
   @Test

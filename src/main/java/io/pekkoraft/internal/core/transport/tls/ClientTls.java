@@ -39,18 +39,12 @@ public final class ClientTls {
                     "pekko-raft.tls.client-authority needs this node's certificate in"
                         + " pekko-raft.tls, and mutual TLS between the nodes. Otherwise a client"
                         + " could connect as a node. See docs/operations/security.md."));
-    var files =
-        new TlsFiles(
-            own.files().certificate(),
-            own.files().privateKey(),
-            TlsSettings.readableFile(section, AUTHORITY));
-    if (own.files().trusts(files.authority())) {
-      throw new IllegalArgumentException(
-          "pekko-raft.tls.client-authority names an authority that pekko-raft.tls.authority trusts"
-              + " too, so a client could act as a node or an operator. Give the clients an"
-              + " authority of their own. See docs/operations/security.md.");
-    }
-    var contexts = TlsContexts.of(new TlsSettings(files, false, true, own.reloadInterval()));
+    var authority = TlsSettings.readableFile(section, AUTHORITY);
+    var contexts =
+        new TlsContexts(
+            () -> own.files().loadTrusting(new ClientAuthorities(authority)),
+            own.reloadInterval(),
+            System::nanoTime);
     return Optional.of(() -> new NodeTls.Handshake(contexts.serverEngine(), _ -> Option.empty()));
   }
 
@@ -63,7 +57,7 @@ public final class ClientTls {
     var cluster = config.getString("pekko-raft.tls.cluster-name");
     return TlsSettings.of(config)
         .filter(TlsSettings::betweenNodes)
-        .map(TlsContexts::of)
+        .map(own -> new TlsContexts(own.files()::load, own.reloadInterval(), System::nanoTime))
         .map(contexts ->
             () -> new NodeTls.Handshake(contexts.clientEngine(), it -> verifyNode(it, cluster)));
   }

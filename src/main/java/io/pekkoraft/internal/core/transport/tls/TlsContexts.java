@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.core.transport.tls;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +19,8 @@ import org.slf4j.LoggerFactory;
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
 
-  private final TlsSettings settings;
+  private final Supplier<TlsFiles.Loaded> files;
+  private final Duration reloadInterval;
   private final LongSupplier nanoTime;
   private TlsFiles.Loaded current;
   private long readAtNanos;
@@ -28,13 +31,14 @@ public final class TlsContexts {
    * @throws IllegalArgumentException if a file is invalid
    */
   public static TlsContexts of(TlsSettings settings) {
-    return new TlsContexts(settings, System::nanoTime);
+    return new TlsContexts(settings::load, settings.reloadInterval(), System::nanoTime);
   }
 
-  TlsContexts(TlsSettings settings, LongSupplier nanoTime) {
-    this.settings = settings;
+  TlsContexts(Supplier<TlsFiles.Loaded> files, Duration reloadInterval, LongSupplier nanoTime) {
+    this.files = files;
+    this.reloadInterval = reloadInterval;
     this.nanoTime = nanoTime;
-    this.current = settings.files().load();
+    this.current = files.get();
     this.readAtNanos = nanoTime.getAsLong();
   }
 
@@ -61,10 +65,10 @@ public final class TlsContexts {
   }
 
   private synchronized TlsFiles.Loaded current() {
-    if (nanoTime.getAsLong() - readAtNanos >= settings.reloadInterval().toNanos()) {
+    if (nanoTime.getAsLong() - readAtNanos >= reloadInterval.toNanos()) {
       readAtNanos = nanoTime.getAsLong();
       try {
-        current = settings.files().load();
+        current = files.get();
       } catch (IllegalArgumentException e) {
         LOG.warn(
             "The TLS certificates can't be reloaded, so the previous ones stay in use. Correct the"

@@ -9,6 +9,7 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
+import java.security.cert.PKIXBuilderParameters;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
 import java.time.Instant;
@@ -17,8 +18,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import javax.net.ssl.CertPathTrustManagerParameters;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
@@ -57,17 +60,35 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   record Loaded(SSLContext context, Instant expiry) {}
 
   Loaded load() {
+    return load(authorities(), Optional.empty());
+  }
+
+  /** Loads the files for connections of nodes and operators, which admit no outside client. */
+  Loaded loadExcluding(ClientAuthorities clients) {
+    var authorities = authorities();
+    clients.requireSeparateFrom(authorities);
+    return load(authorities, Optional.of(clients));
+  }
+
+  /** Loads the files for connections of outside clients. */
+  Loaded loadTrusting(ClientAuthorities clients) {
+    clients.requireSeparateFrom(authorities());
+    return load(clients.certificates(), Optional.empty());
+  }
+
+  private List<X509Certificate> authorities() {
+    return PemFile.read(authority).certificates();
+  }
+
+  private Loaded load(List<X509Certificate> authorities, Optional<ClientAuthorities> excluded) {
     var certificates = PemFile.read(certificate).certificates();
-    var authorities = PemFile.read(authority).certificates();
     var key = PemFile.read(privateKey).privateKey();
     try {
       var chain = chainOf(key, certificates);
       var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       keys.init(keyStore(key, chain), NO_PASSWORD);
-      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(trustStore(authorities));
       var context = SSLContext.getInstance("TLS");
-      context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+      context.init(keys.getKeyManagers(), trustManagers(authorities, excluded), null);
       return new Loaded(context, expiry(chain, authorities));
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalArgumentException(
@@ -97,19 +118,24 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
         .orElseThrow();
   }
 
-  /**
-   * Returns true if an authority in {@code other} is one of these authorities, or signed by one.
-   */
-  boolean trusts(Path other) {
-    var trusted = PemFile.read(authority).certificates();
-    return PemFile.read(other).certificates().stream()
-        .anyMatch(each ->
-            trusted.stream()
-                .anyMatch(
-                    it -> it.getPublicKey().equals(each.getPublicKey()) || hasSigned(it, each)));
+  private static TrustManager[] trustManagers(
+      List<X509Certificate> authorities, Optional<ClientAuthorities> excluded)
+      throws GeneralSecurityException, IOException {
+    if (excluded.isEmpty()) {
+      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(trustStore(authorities));
+      return trust.getTrustManagers();
+    }
+    var parameters = new PKIXBuilderParameters(trustStore(authorities), null);
+    // Without parameters, the JDK reads this property itself.
+    parameters.setRevocationEnabled(Boolean.getBoolean("com.sun.net.ssl.checkRevocation"));
+    parameters.addCertPathChecker(excluded.get());
+    var trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(new CertPathTrustManagerParameters(parameters));
+    return trust.getTrustManagers();
   }
 
-  private static boolean hasSigned(X509Certificate issuer, X509Certificate subject) {
+  static boolean hasSigned(X509Certificate issuer, X509Certificate subject) {
     try {
       subject.verify(issuer.getPublicKey());
       return true;

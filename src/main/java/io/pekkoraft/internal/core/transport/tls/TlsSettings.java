@@ -13,13 +13,18 @@ import java.util.Optional;
  * The TLS settings of a node: the section {@code pekko-raft.tls} of {@code reference.conf}.
  *
  * @param files this node's certificate, its private key and the trusted authorities
+ * @param clientAuthority the file with the authorities of outside clients, which may be missing
  * @param http whether the library's HTTP server for administration and monitoring uses TLS and
  *     requires client certificates
  * @param betweenNodes whether nodes are required to communicate over TLS with these files
  * @param reloadInterval the time after which the files are read again
  */
 public record TlsSettings(
-    TlsFiles files, boolean http, boolean betweenNodes, Duration reloadInterval) {
+    TlsFiles files,
+    Optional<Path> clientAuthority,
+    boolean http,
+    boolean betweenNodes,
+    Duration reloadInterval) {
 
   private static final String SECTION = "pekko-raft.tls";
 
@@ -54,9 +59,20 @@ public record TlsSettings(
                 readableFile(tls, "certificate"),
                 readableFile(tls, "private-key"),
                 readableFile(tls, "authority")),
+            Optional.of(tls.getString("client-authority"))
+                .filter(it -> !it.isBlank())
+                .map(Path::of),
             tls.getBoolean("http"),
             tls.getBoolean("between-nodes"),
             InternalLimits.ofNode(config).tlsReloadInterval()));
+  }
+
+  /** Loads the files for the connections of nodes and operators. */
+  TlsFiles.Loaded load() {
+    return clientAuthority
+        .map(ClientAuthorities::new)
+        .map(files::loadExcluding)
+        .orElseGet(files::load);
   }
 
   static Path readableFile(Config tls, String key) {

@@ -85,7 +85,8 @@ class ClientFloodTest {
       var nodes =
           new OnePortNodes(
               Path.of(arguments[0]),
-              "pekko-raft.leadership { priorities.n1 = 1, return-leadership-after = 1s }");
+              "pekko-raft.leadership { priorities.n1 = 1, return-leadership-after = 1s }\n"
+                  + arguments[3]);
       addresses.forEach((id, address) -> {
         var system = nodes.start(id.value(), address, "");
         RaftGroup.spawn(system, "sum", id, addresses, Nodes::new, RaftSettings.create(system));
@@ -95,22 +96,27 @@ class ClientFloodTest {
     }
   }
 
+  /** Starts both nodes in one process, which writes to the file {@code log} in the directory. */
+  static Process startNodes(Path directory, int port, String settings) throws IOException {
+    return ChildJvm.process(
+            "-Xmx96m",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-cp",
+            System.getProperty("java.class.path"),
+            Nodes.class.getName(),
+            directory.toString(),
+            "" + port,
+            "" + FreePorts.next(),
+            settings)
+        .redirectErrorStream(true)
+        .redirectOutput(directory.resolve("log").toFile())
+        .start();
+  }
+
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     log = directory.resolve("log");
-    nodes =
-        ChildJvm.process(
-                "-Xmx96m",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Nodes.class.getName(),
-                directory.toString(),
-                "" + port,
-                "" + FreePorts.next())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+    nodes = startNodes(directory, port, "");
     system = systems.start("");
     codec = new PekkoCommandCodec(SerializationExtension.get(system));
     honest = RaftClient.connect(system, "sum", List.of("127.0.0.1:" + port));

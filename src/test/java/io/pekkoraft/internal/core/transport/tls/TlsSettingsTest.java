@@ -73,8 +73,7 @@ class TlsSettingsTest {
     var old = Certificates.in(directory, "--days", "10", "--node", "old=127.0.0.1").of("old");
     var renewed = Certificates.in(directory, "--days", "20", "--node", "new=127.0.0.1").of("new");
     var now = new AtomicLong();
-    var contexts =
-        new TlsContexts(new TlsSettings(old, true, true, Duration.ofNanos(100)), now::get);
+    var contexts = new TlsContexts(old::load, Duration.ofNanos(100), now::get);
     var oldExpiry = contexts.expiry();
 
     Files.copy(renewed.certificate(), old.certificate(), REPLACE_EXISTING);
