@@ -198,7 +198,13 @@ public abstract sealed class RaftException extends RuntimeException {
        * {@code RaftGroup.localState} was called on a node that runs no peer of the group, or a
        * handler has changed the state in place although the state cannot be frozen.
        */
-      NO_LOCAL_STATE
+      NO_LOCAL_STATE,
+      /**
+       * The addresses of a client from {@code RaftClient.connect} lead to another group than the
+       * one that it first reached, for example after a restore. That group may lack acknowledged
+       * writes. To use it, discard what you have read, and connect a new client.
+       */
+      OTHER_GROUP
     }
 
     /** Creates the exception without a cause. */

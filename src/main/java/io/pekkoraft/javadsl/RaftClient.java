@@ -92,6 +92,10 @@ public final class RaftClient {
    * <p>The method does not wait for a connection. If no node answers, requests fail with {@link
    * RaftException.NotLeader}, whose message says what happened at each address.
    *
+   * <p>The client stays with the group that it reaches first. If another group of the same name
+   * takes its place, for example after a restore, requests fail with {@link
+   * RaftException.CommandRefused.Reason#OTHER_GROUP}. Only a new client uses that group.
+   *
    * @param group the name of a plain group or a machine group
    * @param addresses {@code host:port} of one or more nodes on which the application has spawned,
    *     joined or initialized the group. For a node with remoting, the port is the remoting port

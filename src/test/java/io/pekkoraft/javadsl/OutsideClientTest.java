@@ -20,23 +20,29 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.internal.core.group.OutsidePeers;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.lock.Locks;
+import io.pekkoraft.protocol.ClientMessage.OpenSession;
+import io.pekkoraft.protocol.SessionId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -192,6 +198,54 @@ class OutsideClientTest {
     nodes.stop("n1");
 
     assertThat(await(client.propose(new Add(1)))).isEqualTo(3);
+  }
+
+  @Test
+  @DisplayName("a group that replaces the client's group gets none of its requests")
+  void replacedGroup() throws Exception {
+    var addresses = OnePortNodes.freeAddresses("n1");
+    spawn("keys", addresses, KeyedMachine::new);
+    var client = RaftClient.connect(outside, "keys", seed(addresses.get(N1)));
+    var watch = client.subscribe(Changed.class).runWith(Sink.ignore(), outside);
+    await(client.propose(Write.of("a")));
+
+    nodes.stop("n1");
+    var other = nodes.start("other disk", addresses.get(N1), "");
+    RaftGroup.spawn(other, "keys", N1, addresses, KeyedMachine::new, RaftSettings.create(other));
+
+    assertThatThrownBy(() -> await(watch))
+        .cause()
+        .hasFieldOrPropertyWithValue("reason", SubscriptionFailed.Reason.OTHER_GROUP);
+    for (var request : List.of(client.read(new Count()), client.propose(Write.of("b")))) {
+      assertThatThrownBy(() -> await(request))
+          .cause()
+          .hasFieldOrPropertyWithValue("reason", CommandRefused.Reason.OTHER_GROUP)
+          .hasMessageContaining("connect a new one");
+    }
+    await(client.close());
+    var next = RaftClient.connect(outside, "keys", seed(addresses.get(N1)));
+    assertThat(await(next.read(new Count()))).isZero();
+  }
+
+  @Test
+  @DisplayName("a client cannot derive the session of another client from its own")
+  void unrelatedSessions() throws Exception {
+    var addresses = OnePortNodes.freeAddresses("n1");
+    spawn("sum", addresses, SumMachine::new);
+    var peers = OutsidePeers.connect(outside, "sum", seed(addresses.get(N1)));
+    var ids = new ArrayList<Long>();
+    awaitValue(
+        () -> {
+          var reply = new CompletableFuture<StatusReply<SessionId>>();
+          if (peers.<SessionId>ask(N1, OpenSession::new, Duration.ofMinutes(1), reply::complete)
+              && await(reply).isSuccess()) {
+            ids.add(await(reply).getValue().value());
+          }
+          return ids.size();
+        },
+        count -> count == 2);
+
+    assertThat(Math.abs(ids.getFirst() - ids.getLast())).isGreaterThan(1L << 32);
   }
 
   @Test

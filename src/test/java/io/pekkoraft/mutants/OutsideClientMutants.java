@@ -47,15 +47,18 @@ final class OutsideClientMutants {
             Scenario.SEED_NEVER_RETURNS,
             edit("GroupConnections", "ticks++; if (hasLeaderAnswered) {", "ticks++; if (true) {")),
         mutant(
-            "outside: a client adopts any group at the address of a member",
+            "outside: a client adopts the group that has replaced its own",
             SAME_GROUP,
             Scenario.CLIENT_CONNECTIONS,
-            edit("GroupRoutes", "&& isVouched(it.getKey())", "")),
+            edit(
+                "GroupRoutes",
+                "if (groupId.equals(GroupId.NONE)) {",
+                "if (groupId.equals(GroupId.NONE) || replacement().isPresent()) {")),
         mutant(
-            "outside: a session is continued in another group",
-            SAME_GROUP,
+            "outside: a client gives up for any group at the address of a member",
+            RESUMES,
             Scenario.CLIENT_CONNECTIONS,
-            edit("OutsideRequests", "!group.equals(sessions.get(session))", "false")),
+            edit("GroupRoutes", ".filter(this::isVouched)", "")),
         mutant(
             "outside: a node serves a request for another group",
             SAME_GROUP,

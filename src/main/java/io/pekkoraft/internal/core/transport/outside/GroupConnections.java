@@ -33,13 +33,22 @@ public final class GroupConnections {
   private final int maxFrameBytes;
   private final GroupRoutes rules;
   private final SequencedMap<Endpoint, Node> nodes = new LinkedHashMap<>();
-  private volatile Reachable reachable = new Reachable(GroupId.NONE, List.of(), Map.of());
+  private volatile Reachable reachable = new Reachable(GroupId.NONE, List.of(), Map.of(), null);
   private volatile boolean hasLeaderAnswered;
   private long ticks;
   private boolean isClosed;
 
-  /** What requests need to know, as of the last change. */
-  record Reachable(GroupId groupId, List<PeerId> peers, Map<PeerId, NodeLink> links) {}
+  /**
+   * What requests need to know, as of the last change.
+   *
+   * @param whyReplaced the error for all requests while another group has taken the group's place.
+   *     {@code peers} then lists peers of that group, so that a request is attempted and fails
+   */
+  record Reachable(
+      GroupId groupId,
+      List<PeerId> peers,
+      Map<PeerId, NodeLink> links,
+      @Nullable String whyReplaced) {}
 
   private static final class Node {
     private @Nullable NodeLink link;
@@ -139,15 +148,6 @@ public final class GroupConnections {
   }
 
   private void publish() {
-    var before = reachable.groupId();
-    if (!before.equals(GroupId.NONE) && !before.equals(rules.groupId())) {
-      LOG.warn(
-          "Group {} now has the id {} instead of {}, so it was restored or created again. The"
-              + " client continues with the new group, which may lack earlier writes.",
-          group,
-          rules.groupId(),
-          before);
-    }
     var links = new TreeMap<PeerId, NodeLink>();
     rules
         .routes()
@@ -155,7 +155,25 @@ public final class GroupConnections {
             Optional.ofNullable(nodes.get(address))
                 .map(node -> node.link)
                 .ifPresent(link -> links.put(peer, link)));
-    reachable = new Reachable(rules.groupId(), rules.peers(), links);
+    var replacement = rules.replacement();
+    var whyReplaced = replacement.map(this::whyReplaced).orElse(null);
+    if (whyReplaced != null && reachable.whyReplaced() == null) {
+      LOG.warn(whyReplaced);
+    }
+    var peers = replacement.map(other -> List.copyOf(other.here())).orElseGet(rules::peers);
+    reachable = new Reachable(rules.groupId(), peers, links, whyReplaced);
+  }
+
+  private String whyReplaced(GroupView other) {
+    return "This client uses group "
+        + group
+        + " with the id "
+        + rules.groupId()
+        + ", but its addresses now lead to a group with the id "
+        + other.groupId()
+        + ", which may lack acknowledged writes. If the group was restored, recovered or created"
+        + " again on purpose, close this client and connect a new one. Otherwise, check whether"
+        + " another cluster has taken over the addresses.";
   }
 
   Reachable reachable() {
@@ -167,9 +185,10 @@ public final class GroupConnections {
     return reachable.peers();
   }
 
-  /** Explains why no peer can be reached, or returns empty if one can. */
+  /** Explains why requests must wait for a peer, or returns empty if they need not. */
   public Optional<String> whyNoPeer() {
-    return reachable.links().isEmpty()
+    var now = reachable;
+    return now.links().isEmpty() && now.whyReplaced() == null
         ? Optional.of("The client reaches no peer. " + problems())
         : Optional.empty();
   }

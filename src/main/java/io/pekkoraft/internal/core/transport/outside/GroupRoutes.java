@@ -8,12 +8,14 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Derives from the views of the connected nodes where an outside client finds each peer, and to
@@ -23,10 +25,9 @@ import java.util.TreeSet;
  * for another peer is only a place to look, so an outdated address does no harm, and a seed may be
  * a forwarded port. The <em>seeds</em> are the addresses that the application has named.
  *
- * <p>The client stays with the group id that it has met first, because another group of the same
- * name may take over the address of a former member. It changes to another id, as after a restore,
- * only if no node reports the old id and most seeds lead to the new one. One seed is enough if the
- * new group has only nodes of the former group, as after the recovery from a lost quorum.
+ * <p>The client stays with the group id that it has met first. Another group of the same name may
+ * belong to another cluster that has taken over an address, or may be a restore that lacks
+ * acknowledged writes, so only the application can decide to use it.
  */
 final class GroupRoutes {
   private static final int MAX_LEARNED = 2 * Configuration.MAX_PEERS;
@@ -50,11 +51,8 @@ final class GroupRoutes {
   /** Replaces the views with those of the nodes that are connected now. */
   void update(SequencedMap<Endpoint, GroupView> latest) {
     views = latest;
-    if (views.values().stream().noneMatch(this::isOfGroup)) {
-      latest.entrySet().stream()
-          .filter(it -> !it.getValue().groupId().equals(GroupId.NONE) && isVouched(it.getKey()))
-          .findFirst()
-          .ifPresent(it -> groupId = it.getValue().groupId());
+    if (groupId.equals(GroupId.NONE)) {
+      otherGroups().findFirst().ifPresent(view -> groupId = view.groupId());
     }
     var reported = new HashSet<Endpoint>();
     views.values().stream()
@@ -81,11 +79,26 @@ final class GroupRoutes {
     return !groupId.equals(GroupId.NONE) && view.groupId().equals(groupId);
   }
 
-  private boolean isVouched(Endpoint node) {
-    var view = views.getOrDefault(node, GroupView.UNKNOWN);
+  private Stream<GroupView> otherGroups() {
+    return views.values().stream()
+        .filter(view -> !view.groupId().equals(GroupId.NONE) && !isOfGroup(view));
+  }
+
+  /**
+   * Returns a view of the group that seems to have replaced the client's group, so that waiting for
+   * the latter is pointless: no node reports the client's group, and most seeds lead to the other
+   * one. One seed is enough if the other group has only nodes of the client's group, as after the
+   * recovery from a lost quorum.
+   */
+  Optional<GroupView> replacement() {
+    return views.values().stream().anyMatch(this::isOfGroup)
+        ? Optional.empty()
+        : otherGroups().filter(this::isVouched).findFirst();
+  }
+
+  private boolean isVouched(GroupView view) {
     var vouching = seeds.stream().filter(seed -> leadsTo(seed, view.groupId())).count();
-    return groupId.equals(GroupId.NONE)
-        || 2 * vouching > seeds.size()
+    return 2 * vouching > seeds.size()
         || (vouching > 0 && members.containsAll(view.peers().values()));
   }
 

@@ -1,11 +1,10 @@
 package io.pekkoraft.internal.core.transport.outside;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftException.SessionExpired;
+import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.jackson.ActorRefSearch;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
@@ -13,20 +12,14 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.transport.outside.ClientFrames.Header;
 import io.pekkoraft.internal.core.transport.request.ControlMessageFormat;
 import io.pekkoraft.protocol.ClientMessage;
-import io.pekkoraft.protocol.ClientMessage.CloseSession;
-import io.pekkoraft.protocol.ClientMessage.KeepAlive;
 import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
-import io.pekkoraft.protocol.SessionId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.Serialization;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the requests of an outside client over its {@link GroupConnections}, once each. The caller
@@ -37,12 +30,6 @@ public final class OutsideRequests {
   private final RequestPayloads payloads;
   private final ControlMessageFormat controls;
   private final AtomicLong lastNumber = new AtomicLong();
-
-  /**
-   * The group in which each session was opened. A session's id is a log index, so in a group that
-   * was created again, the same id may belong to another client.
-   */
-  private final Map<SessionId, GroupId> sessions = new ConcurrentHashMap<>();
 
   public OutsideRequests(GroupConnections connections, Serialization serialization) {
     this.connections = connections;
@@ -59,6 +46,11 @@ public final class OutsideRequests {
   public boolean ask(
       PeerId peer, ClientMessage request, Duration timeout, Consumer<StatusReply<?>> onReply) {
     var reachable = connections.reachable();
+    var whyReplaced = reachable.whyReplaced();
+    if (whyReplaced != null) {
+      onReply.accept(StatusReply.error(otherGroup(request, whyReplaced)));
+      return true;
+    }
     var link = reachable.links().get(peer);
     var view = link == null ? null : link.view();
     if (link == null || view == null || !view.groupId().equals(reachable.groupId())) {
@@ -67,14 +59,12 @@ public final class OutsideRequests {
     var header = new Header(lastNumber.incrementAndGet(), view.groupId(), timeout, peer);
     ByteBuffer frame;
     try {
-      requireSessionOf(header.groupId(), sessionOf(request));
       frame = frameOf(header, request, view.maxRequestBytes());
-    } catch (CommandRefused | SessionExpired e) {
+    } catch (CommandRefused e) {
       onReply.accept(StatusReply.error(e));
       return true;
     }
     var isForLeader = isForLeader(request);
-    var opensSession = request instanceof ClientMessage.OpenSession;
     link.send(
         header.number(),
         frame,
@@ -82,7 +72,7 @@ public final class OutsideRequests {
           if (isForLeader && reply.isSuccess()) {
             connections.leaderAnswered();
           }
-          onReply.accept(opensSession ? recordSession(reply, header.groupId()) : reply);
+          onReply.accept(reply);
         });
     return true;
   }
@@ -93,27 +83,10 @@ public final class OutsideRequests {
             && read.consistency() instanceof ReadConsistency.Linearizable);
   }
 
-  private static @Nullable SessionId sessionOf(ClientMessage request) {
-    return switch (request) {
-      case ProposeOnce<?> once -> once.number().session();
-      case KeepAlive keepAlive -> keepAlive.session();
-      case CloseSession close -> close.session();
-      default -> null;
-    };
-  }
-
-  private void requireSessionOf(GroupId group, @Nullable SessionId session) {
-    if (session != null && !group.equals(sessions.get(session))) {
-      throw new SessionExpired("The group was restored or created again.");
-    }
-  }
-
-  private StatusReply<?> recordSession(StatusReply<?> reply, GroupId group) {
-    return reply.isSuccess()
-            && reply.getValue() instanceof SessionId session
-            && !sessions.computeIfAbsent(session, _ -> group).equals(group)
-        ? StatusReply.error(new OutcomeUnknown("The session has the id of an earlier session."))
-        : reply;
+  private static RaftException otherGroup(ClientMessage request, String message) {
+    return request instanceof ClientMessage.Poll
+        ? new SubscriptionFailed(SubscriptionFailed.Reason.OTHER_GROUP, message)
+        : new CommandRefused(CommandRefused.Reason.OTHER_GROUP, message);
   }
 
   private ByteBuffer frameOf(Header header, ClientMessage request, int maxBytes) {

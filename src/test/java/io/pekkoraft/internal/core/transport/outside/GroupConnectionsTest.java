@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.RaftException.SessionExpired;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.transport.request.ControlMessageFormat;
@@ -141,46 +141,50 @@ class GroupConnectionsTest {
   }
 
   @Test
-  @DisplayName("a client follows a group that was created again, but leaves its session behind")
+  @DisplayName("a client refuses the group that replaces its own, and continues if its own returns")
   void newGroup() {
     send("seed", view(0, "", "a"));
     send("a", view(7, "a", "a"));
-    ask("a", openSession());
-    grantSession("a", 3);
 
     send("a", view(8, "a", "a"));
 
-    ask("a", new ClientMessage.KeepAlive(SessionId.of(3), 1, kit.system().ignoreRef()));
-    assertThat(replies).hasSize(2);
-    assertThat(replies.getLast().getError()).isInstanceOf(SessionExpired.class);
+    assertThat(connections.whyNoPeer()).isEmpty();
+    assertThat(connections.peers()).containsExactly(PeerId.of("a"));
     ask("a", openSession());
-    grantSession("a", 3);
-    assertThat(replies.getLast().isError()).as("a session with the old id is not used").isTrue();
+    assertThat(replies)
+        .singleElement()
+        .extracting(StatusReply::getError)
+        .hasFieldOrPropertyWithValue("reason", CommandRefused.Reason.OTHER_GROUP);
+
+    send("a", view(7, "a", "a"));
+    lastNumber = 0;
     ask("a", openSession());
     grantSession("a", 4);
     assertThat(replies.getLast().getValue()).isEqualTo(SessionId.of(4));
   }
 
   @Test
-  @DisplayName("one seed of three does not lead a client to a group with unknown members")
+  @DisplayName("a client waits for its group until most seeds lead to a group with unknown members")
   void reusedSeed() {
     var routes = routesAfterOutage();
 
     routes.update(views(8, List.of("a"), "a", "x", "y"));
-    assertThat(routes.routes()).isEmpty();
+    assertThat(routes.replacement()).isEmpty();
 
     routes.update(views(8, List.of("a", "b"), "a", "b", "y"));
-    assertThat(routes.groupId()).isEqualTo(GroupId.of(8));
+    assertThat(routes.replacement()).isPresent();
+    assertThat(routes.routes()).isEmpty();
   }
 
   @Test
-  @DisplayName("a client follows a group that was recovered from one of its members")
+  @DisplayName("a client reports a group that was recovered from one of its members")
   void recoveredGroup() {
     var routes = routesAfterOutage();
 
     routes.update(views(8, List.of("a"), "a"));
 
-    assertThat(routes.routes()).containsOnlyKeys(PeerId.of("a"));
+    assertThat(routes.replacement()).isPresent();
+    assertThat(routes.routes()).isEmpty();
   }
 
   private static GroupRoutes routesAfterOutage() {
