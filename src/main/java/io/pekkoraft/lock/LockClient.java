@@ -88,7 +88,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   private record Subscription(long after, KillSwitch killSwitch) {}
 
   private final TimerScheduler<Message> timers;
-  private final String id;
+  private final ClaimIds ids;
   private final LockGroup group;
   private final Claimant.Environment environment;
   private final Runnable onStop;
@@ -101,13 +101,13 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   private LockClient(
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
-      String id,
+      ClaimIds ids,
       LockGroup group,
       Claimant.Environment environment,
       Runnable onStop) {
     super(context);
     this.timers = timers;
-    this.id = id;
+    this.ids = ids;
     this.group = group;
     this.environment = environment;
     this.onStop = onStop;
@@ -116,8 +116,6 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   /**
    * Creates the actor.
    *
-   * @param id the prefix for the ids of this client's claims. It must differ from the id of every
-   *     other client, including the clients of earlier processes
    * @param client the actor of the {@code RaftClient} that sends the commands. It is closed when
    *     this actor stops
    * @param environment a function that creates the shared dependencies of the claimants, given
@@ -126,7 +124,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
    *     block
    */
   static Behavior<Message> create(
-      String id,
+      ClaimIds ids,
       LockGroup group,
       ActorRef<RaftClientRequest> client,
       Function<ActorRef<CommandSender.Message>, Claimant.Environment> environment,
@@ -138,7 +136,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
               "sender",
               DispatcherSelector.sameAsParent());
       return Behaviors.withTimers(
-          timers -> new LockClient(context, timers, id, group, environment.apply(sender), onStop));
+          timers -> new LockClient(context, timers, ids, group, environment.apply(sender), onStop));
     });
   }
 
@@ -169,12 +167,13 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
     }
     var self = getContext().getSelf();
     var number = ++lastNumber;
-    var claim = id + "/" + number;
+    var id = ids.idOf(number);
+    var claim = ClaimIds.nameOf(id);
     var claimant =
         getContext()
             .spawn(
                 Claimant.create(
-                    environment, claim, request, index -> self.tell(new Waits(claim, index))),
+                    environment, id, request, index -> self.tell(new Waits(claim, index))),
                 "claim-" + number,
                 DispatcherSelector.sameAsParent());
     getContext().watchWith(claimant, new ClaimEnded(claim));
@@ -202,7 +201,8 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
             .reports()
             .apply(LogIndex.of(after))
             .mapConcat(Notification::values)
-            .filter(report -> report.claim().startsWith(id))
+            .filter(report -> ids.isOwn(report.claim()))
+            .map(Report::withoutSecret) // A peer of release 0.4.0 publishes the whole id.
             .viaMat(KillSwitches.single(), Keep.right())
             .toMat(Sink.foreach(report -> self.tell(new Granted(report))), Keep.both())
             .run(getContext().getSystem());

@@ -71,9 +71,11 @@ final class LockMachine extends StateMachine<LockTable> {
 
   @Override
   public QueryHandler<LockTable> queryHandler() {
-    return newQueryHandlerBuilder()
-        .onQuery(GetClaims.class, (table, get) -> new Claims(table.lock(get.lock()).claims()))
-        .build();
+    return newQueryHandlerBuilder().onQuery(GetClaims.class, LockMachine::onGetClaims).build();
+  }
+
+  private static Claims onGetClaims(LockTable table, GetClaims get) {
+    return new Claims(table.lock(get.lock()).claims().stream().map(ClaimIds::nameOf).toList());
   }
 
   private Effect<Report, LockTable> onAcquire(
@@ -169,7 +171,7 @@ final class LockMachine extends StateMachine<LockTable> {
       var effect = persist(table.with(name, next));
       var hasNewHolder = next.token() != lock.token();
       return hasNewHolder && !next.isHeldBy(sender)
-          ? effect.thenPublish(report(next, next.first()))
+          ? effect.thenPublish(report(next, next.first()).withoutSecret())
           : effect;
     }
 

@@ -56,8 +56,12 @@ final class LockProtocol {
 
   record GetClaims(String lock) implements Query<Claims>, CborSerializable {}
 
-  /** The ids of a lock's claims, oldest first. */
-  record Claims(List<String> ids) implements CborSerializable {}
+  /** The ids of a lock's claims, oldest first. Only a peer of release 0.4.0 includes secrets. */
+  record Claims(List<String> ids) implements CborSerializable {
+    List<String> names() {
+      return ids.stream().map(ClaimIds::nameOf).toList();
+    }
+  }
 
   /**
    * The status of a claim after the command at log index {@code index}. A report is the reply to
@@ -66,7 +70,11 @@ final class LockProtocol {
    *
    * @param token the fencing token if the status is {@link Status#HOLDS}, and otherwise 0
    */
-  record Report(String claim, Status status, long token, long index) implements CborSerializable {}
+  record Report(String claim, Status status, long token, long index) implements CborSerializable {
+    Report withoutSecret() {
+      return new Report(ClaimIds.nameOf(claim), status, token, index);
+    }
+  }
 
   enum Status {
     HOLDS,

@@ -13,12 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.Done;
@@ -133,10 +131,8 @@ public final class Locks {
 
   private static Locks start(ActorSystem<?> system, LockGroup group) {
     requireNonNull(system, "system must not be null");
-    // Build the UUID from ThreadLocalRandom, so that the runs of the test kit's Simulation are
-    // repeatable. The simulation seeds this generator, but not the generator of UUID.randomUUID.
-    var random = ThreadLocalRandom.current();
-    var uuid = new UUID(random.nextLong(), random.nextLong());
+    var ids = new ClaimIds(system.address().hostPort());
+    var uuid = ids.client();
     var config = system.settings().config();
     var callbacks = dispatcher(system, "pekko-raft.client-dispatcher");
     var holders = dispatcher(system, "pekko-raft.lock-holder-dispatcher");
@@ -147,7 +143,7 @@ public final class Locks {
     var actor =
         system.systemActorOf(
             LockClient.create(
-                system.address().hostPort() + "/" + uuid,
+                ids,
                 group,
                 system.systemActorOf(group.client(), "raft-locks-client-" + uuid, ACTORS),
                 sender ->
@@ -318,7 +314,7 @@ public final class Locks {
    * operator. Each description starts with the address of the actor system that requested the lock.
    */
   public CompletionStage<List<String>> contenders(String name) {
-    return group.claims().apply(new GetClaims(requireName(name))).thenApply(Claims::ids);
+    return group.claims().apply(new GetClaims(requireName(name))).thenApply(Claims::names);
   }
 
   /**

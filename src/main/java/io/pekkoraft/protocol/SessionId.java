@@ -3,9 +3,9 @@ package io.pekkoraft.protocol;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Identifies a client session (thesis §6.3). Each peer counts its ids up from a random number, so
- * in practice an id is not reused, and a delayed message of an expired session is not mistaken for
- * a message of an open session.
+ * Identifies a client session (thesis §6.3). The leader draws each id at random, so a client cannot
+ * guess the session of another client. In practice an id is not reused, and a delayed message of an
+ * expired session is not mistaken for a message of an open session.
  *
  * @param value the numeric value of the id, at least 1
  */

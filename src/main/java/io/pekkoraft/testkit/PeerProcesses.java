@@ -191,6 +191,7 @@ final class PeerProcesses {
             node::nanoTime,
             () -> readWallClock(node),
             peerRandom,
+            /* secrets= */ () -> 0,
             node.disk()::snapshots,
             event -> published(node, observedStateMachine, event),
             RaftMetrics.NONE,

@@ -251,6 +251,7 @@ public final class ProbedPeer implements AutoCloseable {
             clock::nanoTime,
             () -> clock.wallMicros() / 1000,
             random.split(),
+            /* secrets= */ () -> 0,
             () -> snapshots,
             event -> system.eventStream().tell(new EventStream.Publish<>(event)),
             RaftMetrics.NONE,

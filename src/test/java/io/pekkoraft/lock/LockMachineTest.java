@@ -11,7 +11,9 @@ import io.pekkoraft.Term;
 import io.pekkoraft.TimerChange.Cancel;
 import io.pekkoraft.TimerChange.Start;
 import io.pekkoraft.lock.LockProtocol.Acquire;
+import io.pekkoraft.lock.LockProtocol.Claims;
 import io.pekkoraft.lock.LockProtocol.Expire;
+import io.pekkoraft.lock.LockProtocol.GetClaims;
 import io.pekkoraft.lock.LockProtocol.Release;
 import io.pekkoraft.lock.LockProtocol.Renew;
 import io.pekkoraft.lock.LockProtocol.Reopen;
@@ -83,6 +85,22 @@ class LockMachineTest {
     assertThat(effect.timers()).containsExactly(new Cancel("a"));
     assertThat(apply(new Expire(LOCK, "b")).published())
         .containsExactly(new Report("c", Status.HOLDS, 6, 6));
+  }
+
+  @Test
+  @DisplayName("what other clients can read about a claim does not let them release it")
+  void secretOfClaim() {
+    var id = new ClaimIds("node").idOf(1);
+    acquire("a");
+    acquire(id);
+
+    var published = (Report) apply(new Release(LOCK, "a")).published().getFirst();
+    var listed = (Claims) new LockMachine().queryHandler().answer(table, new GetClaims(LOCK));
+    apply(new Release(LOCK, published.claim()));
+    apply(new Expire(LOCK, listed.ids().getFirst()));
+
+    assertThat(table.lock(LOCK).isHeldBy(id)).isTrue();
+    assertThat(listed.ids()).containsExactly(published.claim());
   }
 
   @Test

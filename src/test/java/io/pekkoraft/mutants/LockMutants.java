@@ -113,6 +113,11 @@ final class LockMutants {
             Scenario.FLOOD_OF_LOCKS,
             edit(CLAIMANT, "Urgency.HOLDER", "Urgency.NEW_CLAIM")),
         mutant(
+            "a grant publishes the secret of its claim",
+            "own: a client cannot release the lock of another",
+            Scenario.SECRET_OF_CLAIM,
+            edit(MACHINE, ".withoutSecret()", "")),
+        mutant(
             "a founder of a recreated group begins at term 1",
             TOKENS,
             Scenario.GROUP_AFTER_DELETION,

@@ -126,6 +126,7 @@ enum Scenario implements SeededScenario {
   IMPATIENT_CALLERS(1, LockScenarios::impatientCallers),
   ABANDONED_JOBS(1, LockScenarios::abandonedJobs),
   CLOSING_HOLDERS(1, LockScenarios::closingHolders),
+  SECRET_OF_CLAIM(1, new UnitTests("io.pekkoraft.lock.LockMachineTest#secretOfClaim")),
   FLOOD_OF_LOCKS(1, seed -> LockScenarios.flood(seed, 5000)),
   GROUP_AFTER_DELETION(1, new UnitTests("core.raft.identity.GroupFormationTest#afterDeletion")),
   PUBLISHING(1, new UnitTests("core.raft.rules.apply.PublishingTest")),

@@ -21,12 +21,13 @@ import org.junit.platform.commons.support.ReflectionSupport;
  * Runs the test methods without parameters of a deterministic test class as a scenario. Only a
  * failed assertion or a violated invariant counts as a failure of the scenario.
  *
- * @param selector the name of the class, relative to {@code io.pekkoraft.internal}. {@code $Inner}
- *     selects a nested class, and {@code #method} selects one test
+ * @param selector the name of the class, in full or relative to {@code io.pekkoraft.internal}.
+ *     {@code $Inner} selects a nested class, and {@code #method} selects one test
  */
 record UnitTests(String selector) implements LongConsumer {
   String className() {
-    return "io.pekkoraft.internal." + selector.split("#")[0];
+    var name = selector.split("#")[0];
+    return name.startsWith("io.pekkoraft.") ? name : "io.pekkoraft.internal." + name;
   }
 
   private Class<?> type() {

@@ -148,6 +148,7 @@ public final class PeerFactory {
             () -> clock.wallMicros() / 1000,
             new SplittableRandom(
                 simulated.map(SimulatedRuntime::nextSeed).orElseGet(SEEDS::nextLong)),
+            /* secrets= */ simulated.isPresent() ? () -> 0 : SEEDS::nextLong,
             PeerStorage.snapshotsOf(system, group, id, settings),
             event -> {
               manualTime.ifPresent(peers -> peers.onEvent(event));

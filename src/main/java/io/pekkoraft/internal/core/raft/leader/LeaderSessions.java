@@ -12,7 +12,6 @@ import io.pekkoraft.protocol.ClientMessage.CloseSession;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;
 import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
 import io.pekkoraft.protocol.ClientMessage.SessionRequest;
-import io.pekkoraft.protocol.SessionId;
 import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -59,7 +58,7 @@ public final class LeaderSessions {
     if (request instanceof CloseSession close) {
       return new SessionEntry.Close(close.session());
     }
-    return new SessionEntry.Open(SessionId.of(context.nextNumber()), context.settings().sessions());
+    return new SessionEntry.Open(context.nextSessionId(), context.settings().sessions());
   }
 
   private static StatusReply<Object> replyWithIndex(LogIndex index, Outcome outcome) {

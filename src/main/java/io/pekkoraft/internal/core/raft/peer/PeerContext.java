@@ -15,6 +15,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.protocol.RaftMessage;
+import io.pekkoraft.protocol.SessionId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -192,6 +193,12 @@ public final class PeerContext {
    */
   public long nextNumber() {
     return ++lastNumber;
+  }
+
+  /** Returns the id for a new session, which no client can derive from the ids that it knows. */
+  public SessionId nextSessionId() {
+    var bits = nextNumber() ^ setup.environment().secrets().getAsLong();
+    return SessionId.of(Math.max(1, bits & Long.MAX_VALUE));
   }
 
   public PeerFailureDetector failureDetector() {

@@ -91,6 +91,7 @@ public record PeerSetup(
    *
    * @param nanoTime a monotonic clock, in nanoseconds
    * @param wallMillis the wall clock, in milliseconds since 1970
+   * @param secrets unpredictable numbers, unlike those of {@code random}. A simulation supplies 0
    * @param snapshots opens the storage of this peer's snapshots, and returns the same storage on
    *     each call
    * @param events receives each event that the peer publishes
@@ -109,6 +110,7 @@ public record PeerSetup(
       LongSupplier nanoTime,
       LongSupplier wallMillis,
       RandomGenerator random,
+      LongSupplier secrets,
       Supplier<SnapshotStorage> snapshots,
       Consumer<RaftEvent> events,
       RaftMetrics metrics,

@@ -277,6 +277,7 @@ public final class GivenPeer {
             nanoTime,
             () -> 0,
             new Random(1),
+            () -> 0,
             GivenPeer::noSnapshotPersistence,
             events,
             RaftMetrics.NONE,
