@@ -178,7 +178,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Projection {{ $labels.projection }} has stopped or keeps failing. `ctl projections {{ $labels.projection }}` says why."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/managing-projections.md#a-projection-has-stopped-or-keeps-failing
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/projections.md#a-projection-has-stopped-or-keeps-failing
       - alert: RaftProjectionWaiting
         # A rollout that changes the number of instances ends sooner.
         expr: max by (job, projection) (pekko_raft_projection_state{state="waiting"}) > 0
@@ -186,14 +186,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Instances of projection {{ $labels.projection }} want the same slices, and only one gets their events."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/managing-projections.md#an-instance-keeps-waiting
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/projections.md#an-instance-keeps-waiting
       - alert: RaftProjectionIncomplete
         expr: max by (job, projection) (pekko_raft_projection_missed_events > 0)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Projection {{ $labels.projection }} has missed events, so its results are incomplete."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/managing-projections.md#a-projection-is-incomplete
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/projections.md#a-projection-is-incomplete
       - alert: RaftProjectionSkips
         expr: >
           max by (job, projection) (pekko_raft_projection_skipped)
@@ -201,7 +201,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Projection {{ $labels.projection }} has skipped events. `ctl skipped {{ $labels.projection }}` lists them."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/skipped-events.md#see-what-was-skipped
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/projections.md#skip-an-event
       - alert: RaftProjectionBehind
         # Finds a handler that hangs. During a rebuild, the lag is high too, but falls.
         expr: >
@@ -212,7 +212,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Projection {{ $labels.projection }} is {{ $value | humanizeDuration }} behind, and falls further behind."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/managing-projections.md#a-projection-falls-behind
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/journal/projections.md#a-projection-falls-behind
 
   - name: pekko-raft-nodes
     rules:

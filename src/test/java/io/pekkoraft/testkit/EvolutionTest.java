@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@link Evolution} with the examples of docs/journal/schema-evolution.md, in which version 2
- * of an order adds the field {@code notes}.
+ * Tests {@link Evolution} with the examples of docs/journal/stored-data.md, in which version 2 of
+ * an order adds the field {@code notes}.
  */
 @FullTier
 class EvolutionTest {
@@ -261,7 +261,7 @@ class EvolutionTest {
     var examples =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
             .matcher(
-                Files.readString(Path.of("docs/journal/schema-evolution.md"))
+                Files.readString(Path.of("docs/journal/stored-data.md"))
                     + Files.readString(Path.of("docs/raft/versions.md")))
             .results()
             .map(example -> normalizeWhitespace(example.group(1)).strip())

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Starts a node with the configuration under "One node for development" in
- * docs/journal/persistence.md, and runs the example of docs/raft/on-the-cluster.md on that node.
+ * Starts a node with the configuration under "One node for development" in docs/journal/README.md,
+ * and runs the example of docs/raft/on-the-cluster.md on that node.
  */
 @FullTier
 class DevelopmentNodeTest {
-  private static final Path PAGE = Path.of("docs/journal/persistence.md");
+  private static final Path PAGE = Path.of("docs/journal/README.md");
   private static final String STATUS =
       "All groups are available, but each is stored on only one node.";
 
@@ -35,7 +35,7 @@ class DevelopmentNodeTest {
     var httpPort = FreePorts.next();
     var documented =
         UserPages.codeBlocks(PAGE, "hocon")
-            .get(1)
+            .get(2)
             .replace("7401", "<artery>")
             .replace("8401", String.valueOf(httpPort))
             .replace("<artery>", String.valueOf(FreePorts.next()));

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,7 +34,7 @@ class ExcerptsTest {
     var checkedElsewhere =
         List.of(
             Path.of("docs/raft/how-it-works.md"),
-            Path.of("docs/journal/schema-evolution.md"),
+            Path.of("docs/journal/stored-data.md"),
             Path.of("docs/raft/versions.md"),
             Path.of("docs/journal/README.md"));
     return UserPages.all().stream().filter(page -> !checkedElsewhere.contains(page));
@@ -84,29 +83,15 @@ class ExcerptsTest {
         .containsIgnoringWhitespaces(source.substring(source.indexOf("import ")));
   }
 
-  @Test
-  @DisplayName(
-      "the programs and the settings in scala.md are those that integration/stacks/run runs")
-  void scalaCode() throws IOException {
-    var page = Path.of("docs/journal/scala.md");
-    assertThat(codeBlocks(page, "scala"))
-        .contains(
-            Files.readString(Path.of("integration/stacks/src/main/scala/stacks/Account.scala")))
-        .contains(
-            Files.readString(Path.of("integration/stacks/src/main/scala/stacks/Customers.scala")));
-    assertThat(codeBlocks(page, "hocon"))
-        .contains(Files.readString(Path.of("integration/stacks/src/main/resources/account.conf")));
-  }
-
   @ParameterizedTest
   @CsvSource({
-    "docs/journal/persistence.md, application.conf",
-    "docs/raft/on-the-cluster.md, scheduler.conf"
+    "docs/journal/README.md, 1, application.conf",
+    "docs/raft/on-the-cluster.md, 0, scheduler.conf"
   })
   @DisplayName("the documented settings of a node are those that a sample runs with")
-  void nodeSettings(Path page, String sampleFile) throws IOException {
+  void nodeSettings(Path page, int block, String sampleFile) throws IOException {
     var node = ConfigFactory.parseMap(Map.of("NODE", 1));
-    var documented = codeBlocks(page, "hocon").get(0);
+    var documented = codeBlocks(page, "hocon").get(block);
     var sample = Path.of("samples", "src", "main", "resources", sampleFile);
     assertThat(
             ConfigFactory.parseString(Files.readString(sample))

@@ -181,7 +181,7 @@ class ShopFailoverTest {
     cluster.region().poll(cluster::tokens, tokens -> tokens.getCount() > before);
   }
 
-  /** Steps 2 and 4 of {@code docs/journal/erasure.md}. */
+  /** Steps 3 and 5 of {@code docs/journal/erasure.md}. */
   private static void erase(Cluster cluster, String product) {
     var id = "Product|" + product;
     assertThat(

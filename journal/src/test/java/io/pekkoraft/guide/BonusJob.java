@@ -10,7 +10,9 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.typed.PersistenceId;
 
-/** The example of jobs.md: a program that joins the application's cluster, works, and leaves. */
+/**
+ * The example of stored-data.md: a program that joins the application's cluster, works, and leaves.
+ */
 final class BonusJob {
   private BonusJob() {}
 

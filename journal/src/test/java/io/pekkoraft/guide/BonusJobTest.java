@@ -17,7 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the example job from docs/journal/jobs.md, with the settings that the page shows. */
+/** Runs the example job from docs/journal/stored-data.md, with the settings that the page shows. */
 @FullTier
 class BonusJobTest {
   private static final String CLUSTER =
@@ -32,7 +32,7 @@ class BonusJobTest {
   @Test
   @DisplayName("a job reads the application's journal, writes through its entities, and leaves")
   void joinsAndLeaves(@TempDir Path directory) throws Exception {
-    var documented = UserPages.codeBlocks(Path.of("docs/journal/jobs.md"), "hocon");
+    var documented = UserPages.codeBlocks(Path.of("docs/journal/stored-data.md"), "hocon");
     var settings = CLUSTER.formatted(FreePorts.next()) + documented.get(0);
     var accounts = List.of("a", "b", "c");
     try (var systems = new PersistenceSystems(directory)) {

@@ -44,9 +44,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that each SQL statement in docs/journal/tables.md has the same result as the projection
- * code that replaces it. The test runs the statements in PostgreSQL, feeds the same events to the
- * projection, and compares the results of the queries.
+ * Checks that each SQL statement in OrderBook has the same result as the projection code that
+ * replaces it. The test runs the statements in PostgreSQL, feeds the same events to the projection,
+ * and compares the results of the queries.
  */
 @FullTier
 class OrderBookAgainstSqlTest {

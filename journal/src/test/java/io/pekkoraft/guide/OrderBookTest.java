@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the projection handler of {@link OrderBook} with in-memory tables. This is the unit test
- * that docs/journal/tables.md shows.
+ * that docs/journal/views.md describes.
  */
 class OrderBookTest {
   private static final ActorTestKit KIT = ActorTestKit.create(ConfigFactory.empty());

@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.projection.javadsl.SourceProvider;
 
-/** The example of from-cassandra.md, which CassandraMigrationTest runs. */
+/** The example of migration.md, which CassandraMigrationTest runs. */
 public final class PrintedOffsets {
   private PrintedOffsets() {}
 

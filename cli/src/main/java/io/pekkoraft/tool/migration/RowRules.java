@@ -107,7 +107,7 @@ public record RowRules(
           renamesAkkaClasses,
           "A manifest names a class of Akka, which Pekko can't load. --rename-akka-classes stores"
               + " Pekko's name instead. Unconfirmed deliveries keep their akka:// addresses, and"
-              + " never arrive: see docs/journal/from-akka.md.",
+              + " never arrive: see docs/journal/migration.md#from-akka.",
           row.name() + ": " + manifest + outcome);
     }
   }

@@ -125,9 +125,8 @@ class CommandLineDocTest {
     try (var files = Stream.concat(Files.walk(Path.of("docs")), Stream.of(SAMPLES))) {
       for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
         var text = Files.readString(file).replaceAll("\\\\\n *", "");
-        text = text.replace("$before", "2027-01-31T14:05:00Z"); // The tutorial's shell variable.
-        // Other tests run the commands of these two pages, which contain shell pipelines.
-        if (!file.endsWith("export.md") && !file.endsWith("import.md")) {
+        // Other tests run the commands of this page, which contains shell pipelines.
+        if (!file.endsWith("export.md")) {
           text = text.replace(PROMPT, "pekko-raft ");
         }
         COMMAND.matcher(text).results().map(found -> found.group(1).strip()).forEach(commands::add);

@@ -164,7 +164,8 @@ class ExportCommandTest {
         new RowChange(TestRows.key("tea"), Optional.of(payload(new Total("tea", 7))), List.of());
     await(ask(TestRows.commit("sales", row)));
 
-    PageScripts.run(Path.of("docs/journal/export.md"), directory, this::tool);
+    PageScripts.runSection(Path.of("docs/journal/export.md"), "Export", directory, this::tool);
+    PageScripts.run(Path.of("cli/src/test/resources/examples/export.txt"), directory, this::tool);
 
     var file = directory.resolve("shop.jsonl");
     assertThat(Files.getPosixFilePermissions(file))

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Runs the console examples of a documentation page with the real programs, and compares their
@@ -25,7 +26,22 @@ public final class PageScripts {
    */
   public static void run(Path page, Path directory, Function<String[], Shell.Outcome> tool)
       throws Exception {
-    var examples = EXAMPLE.matcher(Files.readString(page)).results().toList();
+    runScript(Files.readString(page), directory, tool);
+  }
+
+  /** Runs only the examples in the section with this second-level heading. */
+  public static void runSection(
+      Path page, String heading, Path directory, Function<String[], Shell.Outcome> tool)
+      throws Exception {
+    var sections =
+        Stream.of(Files.readString(page).split("\n## "))
+            .filter(it -> it.startsWith(heading + "\n"));
+    runScript(sections.findFirst().orElseThrow(), directory, tool);
+  }
+
+  private static void runScript(String text, Path directory, Function<String[], Shell.Outcome> tool)
+      throws Exception {
+    var examples = EXAMPLE.matcher(text).results().toList();
     assertThat(examples).isNotEmpty();
     for (var example : examples) {
       var command = example.group(1);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tests the procedure "Stop all nodes" in docs/journal/persistence.md, with sharded entities that
+ * Tests the procedure "Stop all nodes" in docs/journal/README.md, with sharded entities that
  * persist events while they stop.
  */
 @LongRun

@@ -28,7 +28,7 @@ import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 
-/** Builds the read model of docs/journal/tables.md, as a view or with the SQL of that page. */
+/** Builds the read model of the example OrderBook, as a view or with the SQL in its comments. */
 record OrderBooks(ActorSystem<?> system, ViewStore store) {
   private static final String TAG = "order-book";
   private static final int EVENTS_PER_WRITE = 100;

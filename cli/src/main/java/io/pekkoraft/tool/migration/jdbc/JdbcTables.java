@@ -318,7 +318,7 @@ public final class JdbcTables {
         Projections continue from their stored offsets.
         Do not start the old application again: it would lack the events written after the migration, and projections would skip the events that it writes.
         To make the old application fail if it is started, run: ALTER TABLE %s RENAME TO %s_migrated;
-        Keep these offsets for a rollback (docs/journal/migration-rollback.md): events end at offset %s, durable states at %s.\
+        Keep these offsets for a rollback (docs/journal/migration.md#roll-back): events end at offset %s, durable states at %s.\
         """;
     var last = lastOffsets();
     var plainName = firstTable().replaceAll(".*\\.|\\W", "");

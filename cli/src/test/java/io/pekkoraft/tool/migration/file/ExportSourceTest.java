@@ -637,7 +637,7 @@ class ExportSourceTest {
   @Test
   @DisplayName("the commands of the guide print what it shows, and a view is rebuilt after an edit")
   void guide() throws Exception {
-    var page = Path.of("docs/journal/import.md");
+    var page = Path.of("docs/journal/export.md");
     Files.write(
         directory.resolve("dump.json"),
         Files.readAllLines(page).stream().filter(it -> it.startsWith("{\"pid\"")).toList());
@@ -647,10 +647,13 @@ class ExportSourceTest {
       shop.persist("Product|tea", 2, "2", "products", 0);
       shop.persist("Customer|ann", 1, "3", "customers", 0);
       shop.project("sales", "products").awaitRow("sales", "Product|tea", "12");
-      PageScripts.run(
+      PageScripts.runSection(
           page,
+          "Import",
           directory,
           words -> words[0].equals("ctl") ? shop.export(words[2]) : runInDirectory(words));
+      PageScripts.run(
+          Path.of("cli/src/test/resources/examples/import.txt"), directory, this::runInDirectory);
     }
 
     try (var app = new App("renamed", 1)) {

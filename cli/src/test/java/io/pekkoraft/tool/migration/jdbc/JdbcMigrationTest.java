@@ -265,7 +265,7 @@ class JdbcMigrationTest {
       var raft = systems.start("data", PROJECTION);
       writeNotes(raft, "de");
       projectUpTo(raft, RaftReadJournal.Identifier(), "abcde");
-      var guide = Files.readString(Path.of("docs/journal/migration-rollback.md"));
+      var guide = Files.readString(Path.of("docs/journal/migration.md"));
 
       postgres.execute(find("(ALTER TABLE .*;)", out));
       var recovery = run(old, "a", ScriptedActor::finish);

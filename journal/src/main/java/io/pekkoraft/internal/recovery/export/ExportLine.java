@@ -23,7 +23,7 @@ import java.util.Optional;
 /**
  * One line of an export, which is the JSON Lines file that {@code ctl export} writes from the event
  * store and that {@code migrate from-export} reads. The nested records are bound to JSON, so their
- * component names are part of a public format, which docs/journal/export-format.md describes.
+ * component names are part of a public format, which docs/journal/export.md describes.
  *
  * <p>In a line that has a {@code namespace} (tenant), the persistence id and the tags appear as the
  * application uses them, without the prefix of that namespace. An offset is the position of a write

@@ -112,7 +112,7 @@ class ExportLinesTest {
     assertThat(lines)
         .map(JsonNode::toString)
         .isEqualTo(Files.readAllLines(Path.of("journal/src/test/resources/export.jsonl")));
-    var guide = Files.readString(Path.of("docs/journal/export-format.md"));
+    var guide = Files.readString(Path.of("docs/journal/export.md"));
     for (var line : lines) {
       var row = "| `" + line.get("type").asText() + "` |";
       line.fieldNames().forEachRemaining(name -> assertThat(guide).contains(row, "`" + name + "`"));
