@@ -27,7 +27,7 @@ final class SegmentWriter implements AutoCloseable {
   /** The usual block size of a file system, in bytes. */
   static final int BLOCK_BYTES = 4096;
 
-  private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES + BatchFormat.ALIGNMENT);
+  private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES);
 
   private final WalSegment segment;
   private final int segmentBytes;
@@ -120,9 +120,12 @@ final class SegmentWriter implements AutoCloseable {
       }
     }
     end += BatchFormat.size(recordBytes);
-    put(ZEROS.slice(0, (int) (paddedEnd() - bufferStart - buffer.position())));
+    long paddedEnd = end > fileBytes ? preallocatedEnd() : endOfBlock();
+    fileBytes = Math.max(fileBytes, paddedEnd);
+    for (long at = bufferStart + buffer.position(); at < paddedEnd; at += ZEROS.capacity()) {
+      put(ZEROS.slice(0, (int) Math.min(ZEROS.capacity(), paddedEnd - at)));
+    }
     flush();
-    preallocate();
     channel.force(false);
     return position + BatchFormat.HEADER_BYTES;
   }
@@ -134,9 +137,17 @@ final class SegmentWriter implements AutoCloseable {
    * that is not cached, it reads that block from disk. This read would delay most writes to a file
    * that is reused from an earlier segment (see {@link SegmentFiles}) and is no longer cached.
    */
-  private long paddedEnd() {
+  private long endOfBlock() {
     long endOfBlock = (end + BLOCK_BYTES - 1L) / BLOCK_BYTES * BLOCK_BYTES;
-    return Math.max(end, Math.min(endOfBlock, fileBytes));
+    return Math.min(endOfBlock, fileBytes);
+  }
+
+  /**
+   * Returns the file offset up to which a batch that extends the file is padded with zeros, so that
+   * the next batches do not change the file size.
+   */
+  private long preallocatedEnd() {
+    return Math.max(end, Math.min((long) end + PREALLOCATION_BYTES, segmentBytes));
   }
 
   /**
@@ -170,21 +181,6 @@ final class SegmentWriter implements AutoCloseable {
       bufferStart += channel.write(buffer, bufferStart);
     }
     buffer.clear();
-  }
-
-  /**
-   * If the last batch has extended the file, appends zeros, so that the next batches do not change
-   * the file size.
-   */
-  private void preallocate() throws IOException {
-    if (end <= fileBytes) {
-      return;
-    }
-    fileBytes = Math.max(end, Math.min(end + PREALLOCATION_BYTES, segmentBytes));
-    ByteBuffer zeros = ByteBuffer.allocate((int) fileBytes - end);
-    while (zeros.hasRemaining()) {
-      channel.write(zeros, end + zeros.position());
-    }
   }
 
   @Override

@@ -44,6 +44,20 @@ class StagedEventsTest {
   }
 
   @Test
+  @DisplayName("a large batch is written without a copy, between the merged batches around it")
+  void keepsLargeBatch() {
+    var count = Math.ceilDiv(StagedEvents.LARGE_BYTES, ENTRY.packedSize());
+    var large = appended(3, count);
+
+    var events =
+        stageAndTakeAll(
+            appended(1, 1), appended(2, 1), large, appended(count + 3, 1), appended(count + 4, 1));
+
+    assertThat(events).containsExactly(appended(1, 2), large, appended(count + 3, 2));
+    assertThat(events.get(1)).isSameAs(large);
+  }
+
+  @Test
   @DisplayName(
       "a vote replaces a TermStarted event of the same term only if it follows that event directly")
   void mergesTheVote() {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
+import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -166,6 +167,19 @@ class RaftSerializerTest {
     var expected = GoldenFile.of(manifest, bytes);
     assertThat(bytes).isEqualTo(expected);
     assertThat(serializer.fromBinary(expected, manifest)).isEqualTo(record);
+  }
+
+  @ParameterizedTest
+  @MethodSource("examples")
+  @DisplayName("the head and the tail of each example form its serialized bytes")
+  void headAndTail(Object record) {
+    var serializer = (RaftSerializer) serializerOf(record);
+    var bytes = serializer.toBinary(record);
+
+    var joined = ByteBuffer.allocate(bytes.length);
+    joined.put(serializer.head(record)).put(serializer.tail(record));
+
+    assertThat(joined.flip()).isEqualTo(ByteBuffer.wrap(bytes));
   }
 
   @Test

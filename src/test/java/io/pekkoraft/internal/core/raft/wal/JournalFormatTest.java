@@ -89,6 +89,25 @@ class JournalFormatTest {
   }
 
   @Test
+  @DisplayName("a record shares the tail of its event, and is stored like a record without a tail")
+  void sharedTail() {
+    var content = new byte[] {0, 1, 2, 3, 4, 0};
+    var whole = new SerializedPayload(17, "m", new byte[] {1, 2, 3, 4});
+    var split = new SerializedPayload(17, "m", new byte[] {1}, ByteBuffer.wrap(content, 2, 3));
+    var expected = RecordFormat.event(new WalEvent("a", 1, 5, "w", "", whole, Optional.of(whole)));
+
+    var record = RecordFormat.event(new WalEvent("a", 1, 5, "w", "", split, Optional.of(split)));
+
+    assertThat(record.parts()).anyMatch(part -> part.array() == content);
+    assertThat(record.bytes()).isEqualTo(expected.bytes());
+    var segment = new WalSegment.Header(1, 1, 0);
+    assertThat(BatchFormat.header(segment, 2, record.size(), List.of(record)))
+        .isEqualTo(
+            BatchFormat.header(
+                segment, 2, expected.size(), List.of(RecordFormat.read(expected.bytes()))));
+  }
+
+  @Test
   @DisplayName("every flipped bit and every truncation of a record is detected")
   void damagedRecord() {
     byte[] good = bytes(event("order-1", 42).bytes());

@@ -58,4 +58,20 @@ class SegmentWriterTest {
       assertThat(file()).hasSize(fileBytes);
     }
   }
+
+  @Test
+  @DisplayName("a batch that extends the file is followed by zeros up to the segment's size")
+  void preallocates() throws IOException {
+    Files.write(file(), new byte[WalSegment.HEADER_BYTES]);
+    var segment = new WalSegment(file(), new WalSegment.Header(1, 1, 0));
+    var segmentBytes = 5 * BLOCK_BYTES + 8;
+    var buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+    try (var writer = new SegmentWriter(segment, WalSegment.HEADER_BYTES, segmentBytes, buffer)) {
+      writer.append(List.of(event("a", 1, "x".repeat(BLOCK_BYTES))));
+
+      var content = Files.readAllBytes(file());
+      assertThat(content).hasSize(segmentBytes);
+      assertThat(Arrays.copyOfRange(content, writer.end(), segmentBytes)).containsOnly(0);
+    }
+  }
 }
