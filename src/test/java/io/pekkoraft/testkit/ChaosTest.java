@@ -48,7 +48,7 @@ class ChaosTest {
         .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
         .seed(seed)
         .settings(Chaos.settings(seed))
-        .settings("leadership.quorum-first = " + (seed % 3 == 0))
+        .settings(seed % 3 == 1 ? "" : "leadership.quorum-first = " + (seed % 3 == 0))
         .checkHistory(RegisterOrder::requireLinearizable)
         .run(cluster ->
             Chaos.run(

@@ -23,8 +23,9 @@ import java.util.function.BiFunction;
  * @param replication the limits for the messages in flight to a follower
  * @param quorumFirst whether a busy leader sends new entries immediately only to the fastest
  *     followers that form a quorum with it, and sends them to the other voters with its heartbeats.
- *     If this value is empty, only the leaders of the event store (the Raft groups that store this
- *     library's replicated Pekko Persistence journal) work this way
+ *     If this value is empty, the leaders of the event store (the Raft groups that store this
+ *     library's replicated Pekko Persistence journal) work this way, and other leaders delay the
+ *     entries only briefly and only under a high load
  * @param maxPendingCommands the maximum number of commands that a leader has accepted but not yet
  *     answered
  * @param maxPendingBytes the maximum total size of the commands that a leader has accepted but not

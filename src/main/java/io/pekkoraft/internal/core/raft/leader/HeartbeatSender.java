@@ -26,9 +26,9 @@ import java.util.TreeSet;
  * bypass large entries on a slow link, or to stay on time when the timer's message is delayed in a
  * full mailbox.
  *
- * <p>A busy leader may <em>defer</em> its slowest followers, which then normally receive new
- * entries only with the next heartbeat, so that they write fewer and larger batches (see {@link
- * QuorumFirst}).
+ * <p>A busy leader may <em>defer</em> its slowest followers, which then receive new entries later,
+ * normally with the next heartbeat at the latest, so that they write fewer and larger batches (see
+ * {@link QuorumFirst}).
  */
 public final class HeartbeatSender {
   private final PeerContext context;
@@ -151,8 +151,7 @@ public final class HeartbeatSender {
    * #keepsUp}.
    */
   private void endInterval() {
-    quorumFirst.intervalEnded(
-        state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
+    quorumFirst.intervalEnded();
     lastIndexAtRegularHeartbeat = state.log().lastIndex();
     roundBeforeRegularHeartbeat = rounds.last();
     replicator.catchUp().snapshots().tick();

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Flush;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
@@ -22,6 +23,7 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.replication.Progress;
 import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
+import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst.Policy;
 
 /**
  * Sends the entries of a leader's log to its followers (§5.3). The leader keeps a {@link Progress}
@@ -35,12 +37,14 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
  *
  * <p>Two details can be skipped on a first reading. First, a follower that needs entries which are
  * no longer in memory receives entries that are read from the journal, or a snapshot ({@link
- * FollowerCatchUp}). Second, the busy leader of a group of the event store (this library's
- * replicated storage for persistent actors) may <em>defer</em> its slowest followers: they normally
- * receive new entries only with the next heartbeat, and so write fewer and larger batches ({@link
- * QuorumFirst}). Deferring only delays messages, so it does not affect safety.
+ * FollowerCatchUp}). Second, a busy leader may <em>defer</em> its slowest followers: they receive
+ * new entries a little later, and so write fewer and larger batches ({@link QuorumFirst}).
+ * Deferring only delays messages, so it does not affect safety.
  */
 public final class Replicator {
+  /** The key and the message of the timer that limits the delay for deferred followers. */
+  private static final Flush DELAYED_FLUSH = new Flush();
+
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
@@ -87,13 +91,23 @@ public final class Replicator {
     this.catchUp = new FollowerCatchUp(state.log(), followers, pages, snapshots, retention);
     this.quorumFirst =
         new QuorumFirst(
-            context.settings().limits().quorumFirst().orElse(context.copiedState().isPresent()),
-            context.settings().limits().replication().maxBatchBytes() / 2);
+            deferralPolicy(context), context.settings().limits().replication().maxBatchBytes() / 2);
     this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();
     this.leaseNanos =
         context.settings().reads().leaseDuration(context.settings().electionTimeout()).toNanos();
+  }
+
+  private static Policy deferralPolicy(PeerContext context) {
+    var forced = context.settings().limits().quorumFirst();
+    if (forced.orElse(context.copiedState().isPresent())) {
+      return Policy.UNTIL_HEARTBEAT;
+    }
+    // With ManualTime, deferred entries would wait until the test advances the clock.
+    return forced.isPresent() || context.manualTime().isPresent()
+        ? Policy.NEVER
+        : Policy.briefly(context.settings().heartbeatInterval());
   }
 
   /**
@@ -198,12 +212,16 @@ public final class Replicator {
    */
   public void sendNewEntries() {
     stageNewEntries();
+    var delay = quorumFirst.limitDelay(lastBatchedIndex, context::nanoTime);
+    if (delay.isPresent()) {
+      context.timers().startSingleTimer(DELAYED_FLUSH, DELAYED_FLUSH, delay.get());
+    }
     followers.all().forEach(this::replicate);
   }
 
   /**
    * Like {@link #sendNewEntries}, but also sends the entries to the followers that {@link
-   * QuorumFirst} has deferred until the next heartbeat.
+   * QuorumFirst} has deferred.
    */
   public void sendNewEntriesToAll() {
     quorumFirst.releaseThrough(state.log().lastIndex());
@@ -222,9 +240,9 @@ public final class Replicator {
 
   /**
    * Updates which followers {@link QuorumFirst} defers, when the leader commits {@code index}. A
-   * voter that has not acknowledged the entry at {@code index} yet is deferred, so it normally
-   * receives new entries only with the next heartbeat. The other followers are not deferred. Does
-   * nothing unless deferring is enabled and the leader is busy (see {@link QuorumFirst#isActive}).
+   * voter that has not acknowledged the entry at {@code index} yet is deferred, so it receives new
+   * entries with a delay. The other followers are not deferred. Does nothing unless deferring is
+   * enabled and the leader is busy (see {@link QuorumFirst#isActive}).
    */
   public void updateDeferredFollowers(LogIndex index) {
     if (quorumFirst.isActive()) {

@@ -17,11 +17,13 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Flush;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.role.GivenPeer;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
 import java.time.Duration;
 import java.util.List;
+import org.apache.pekko.actor.testkit.typed.Effect.TimerScheduled;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -172,9 +174,62 @@ class QuorumFirstTest {
   }
 
   @Test
-  @DisplayName("by default, a plain group sends to all followers")
+  @DisplayName("below 200 batches a second, a plain group sends to all followers")
   void plainGroup() {
-    leader = busyLeader(given(), P2);
+    leader = leaderAfter(9, given());
     assertThat(batchesTo(P3)).containsExactly(1, 1);
+
+    leader = leaderAfter(14, given().withSettings("heartbeat-interval = 75ms"));
+    assertThat(batchesTo(P3)).containsExactly(1, 1);
+  }
+
+  @Test
+  @DisplayName("a busy plain group defers entries for 20 ms, even if nothing else happens")
+  void busyPlainGroup() {
+    leader = leaderAfter(10, given());
+    assertThat(batchesTo(P2)).containsExactly(1, 1);
+    var timers =
+        leader.kit().getAllEffects().stream()
+            .filter(TimerScheduled.class::isInstance)
+            .map(effect -> (TimerScheduled<?>) effect)
+            .filter(timer -> timer.msg() instanceof Flush)
+            .toList();
+    assertThat(timers).map(timer -> timer.delay().toMillis()).containsExactly(20L);
+
+    leader.advanceTime(Duration.ofMillis(19));
+    leader.receives(new Flush());
+    assertThat(batchesTo(P3)).isEmpty();
+
+    leader.advanceTime(Duration.ofMillis(1));
+    leader.receives(new Flush());
+    leader.receivesProposal("d");
+    assertThat(batchesTo(P3)).containsExactly(2);
+
+    leader.receives(accepted(P3, 12));
+    assertThat(leader.commitIndex()).isEqualTo(12);
+  }
+
+  @Test
+  @DisplayName("under ManualTime, a busy plain group sends to all followers")
+  void manualTime() {
+    leader = leaderAfter(10, given().underManualTime());
+    assertThat(batchesTo(P3)).containsExactly(1, 1);
+  }
+
+  /**
+   * Returns a leader that has written {@code batches} batches in one heartbeat interval, has
+   * committed them with p2, and has then appended two entries.
+   */
+  private static PeerUnderTest leaderAfter(int batches, GivenPeer given) {
+    var leader = given.replicatingLeader();
+    for (var batch = 2; batch <= batches; batch++) {
+      leader.receivesProposal("a");
+    }
+    leader.heartbeats();
+    leader.receives(accepted(P2, batches), accepted(P3, batches));
+    leader.clearOutput();
+    leader.receivesProposal("b");
+    leader.receivesProposal("c");
+    return leader;
   }
 }

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
-import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,6 +27,7 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotSender;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotTransfer;
 import java.io.IOException;
 import java.io.NotSerializableException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -173,7 +173,7 @@ class RaftSerializerTest {
   @MethodSource("examples")
   @DisplayName("the head and the tail of each example form its serialized bytes")
   void headAndTail(Object record) {
-    var serializer = (RaftSerializer) serializerOf(record);
+    var serializer = serializerOf(record);
     var bytes = serializer.toBinary(record);
 
     var joined = ByteBuffer.allocate(bytes.length);

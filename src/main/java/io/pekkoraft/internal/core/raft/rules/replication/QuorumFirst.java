@@ -2,65 +2,117 @@ package io.pekkoraft.internal.core.raft.rules.replication;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /**
- * Decides to which followers a busy leader normally sends new entries only with the next heartbeat,
- * instead of immediately. A commit needs only a quorum, so the leader <em>defers</em> the voters
- * that had not yet acknowledged the latest committed entry when the leader committed it. A deferred
- * follower then writes one large batch to its disk instead of many small batches. For example, in a
- * group of three peers, the leader and the faster follower normally commit each entry, and the
- * slower follower receives the entries with each heartbeat.
+ * Decides to which followers a busy leader sends new entries later, instead of immediately. A
+ * commit needs only a quorum, so the leader <em>defers</em> the voters that had not yet
+ * acknowledged the latest committed entry when the leader committed it. A deferred follower then
+ * writes one large batch to its disk instead of many small batches. For example, in a group of
+ * three peers, the leader and the faster follower normally commit each entry, and the slower
+ * follower receives the entries with each heartbeat, or earlier if the {@link Policy} requires it.
  *
  * <p>If a follower in the fastest quorum stalls, or the leader's own disk stalls, a deferred
- * follower overtakes the stalled peer after the next heartbeat. The follower then takes part in the
- * commit and is therefore no longer deferred. This optimization only delays messages, so Raft's
+ * follower overtakes the stalled peer when it receives its entries. The follower then takes part in
+ * the commit and is therefore no longer deferred. This optimization only delays messages, so Raft's
  * safety does not depend on it.
  */
 public final class QuorumFirst {
-  /**
-   * The minimum number of entries that the leader must append in one heartbeat interval to count as
-   * busy. With fewer entries, deferring a follower would not save any disk write.
-   */
-  private static final int BUSY_ENTRIES = 2;
-
-  private final boolean isOn;
+  private final Policy policy;
   private final int maxDeferredBytes;
   private final Set<PeerId> deferred = new TreeSet<>();
   private boolean isBusy;
+  private long batchesInInterval;
 
   /** The index through which entries may be sent to all followers, including deferred followers. */
   private LogIndex released = LogIndex.ZERO;
 
   private long bytesSinceRelease;
 
+  /** When the policy's maximum delay ends, in nanoseconds; empty if no delay has started. */
+  private OptionalLong deadline = OptionalLong.empty();
+
+  /**
+   * When a leader defers followers, and for how long.
+   *
+   * @param busyBatches the number of batches in one heartbeat interval that makes a leader busy
+   * @param maxDelay the longest time for which entries are deferred; empty if they may wait for the
+   *     next heartbeat
+   */
+  public record Policy(long busyBatches, Optional<Duration> maxDelay) {
+    public static final Policy NEVER = new Policy(Long.MAX_VALUE, Optional.empty());
+
+    /** Defers followers whenever that saves a disk write. */
+    public static final Policy UNTIL_HEARTBEAT = new Policy(2, Optional.empty());
+
+    private static final Duration BRIEF_DELAY = Duration.ofMillis(20);
+    private static final long BUSY_BATCHES_PER_SECOND = 200;
+
+    /** Keeps a short burst from counting as load if the heartbeat interval is short. */
+    private static final long MIN_BUSY_BATCHES = 10;
+
+    /**
+     * Defers followers only under a high load, and only briefly. This suits a group whose followers
+     * serve stale reads and notifications from their own state.
+     */
+    public static Policy briefly(Duration heartbeatInterval) {
+      var batches = BUSY_BATCHES_PER_SECOND * heartbeatInterval.toMillis() / 1000;
+      return new Policy(Math.max(MIN_BUSY_BATCHES, batches), Optional.of(BRIEF_DELAY));
+    }
+  }
+
   /**
    * Creates an instance in which no follower is deferred yet.
    *
-   * @param isOn true if the optimization is enabled
    * @param maxDeferredBytes the total size of deferred entries, in bytes, at which they are sent
-   *     without waiting for the next heartbeat
+   *     without further delay
    */
-  public QuorumFirst(boolean isOn, int maxDeferredBytes) {
-    this.isOn = isOn;
+  public QuorumFirst(Policy policy, int maxDeferredBytes) {
+    this.policy = policy;
     this.maxDeferredBytes = maxDeferredBytes;
   }
 
   /**
-   * Returns true if the optimization is enabled and the leader is busy, so that followers may be
-   * deferred until the next regular heartbeat.
+   * Returns true if the leader is busy, so that followers may be deferred until the next regular
+   * heartbeat.
    */
   public boolean isActive() {
-    return isOn && isBusy;
+    return isBusy;
   }
 
-  /** Records how many entries the leader has appended between its last two regular heartbeats. */
-  public void intervalEnded(long entries) {
-    isBusy = entries >= BUSY_ENTRIES;
+  /** Records a regular heartbeat, which ends one heartbeat interval and starts the next. */
+  public void intervalEnded() {
+    isBusy = batchesInInterval >= policy.busyBatches();
+    batchesInInterval = 0;
     if (!isBusy) {
       deferred.clear();
     }
+  }
+
+  /**
+   * Releases the entries through {@code last} if the policy's maximum delay has ended, and
+   * otherwise starts that delay if necessary. Other releases do not end the delay, because a busy
+   * leader would then restart its timer for almost every batch.
+   *
+   * @return the time after which the caller must call this method again; empty unless this call has
+   *     started the delay
+   */
+  public Optional<Duration> limitDelay(LogIndex last, LongSupplier nanoTime) {
+    if (deadline.isPresent()) {
+      if (nanoTime.getAsLong() - deadline.getAsLong() >= 0) {
+        deadline = OptionalLong.empty();
+        releaseThrough(last);
+      }
+    } else if (isBusy && last.isAfter(released) && policy.maxDelay().isPresent()) {
+      deadline = OptionalLong.of(nanoTime.getAsLong() + policy.maxDelay().get().toNanos());
+      return policy.maxDelay();
+    }
+    return Optional.empty();
   }
 
   /**
@@ -72,6 +124,7 @@ public final class QuorumFirst {
    * @param bytes the size of the batch, in bytes
    */
   public void batched(LogIndex last, int bytes) {
+    batchesInInterval++;
     bytesSinceRelease += bytes;
     if (bytesSinceRelease >= maxDeferredBytes) {
       releaseThrough(last);
@@ -97,10 +150,7 @@ public final class QuorumFirst {
     }
   }
 
-  /**
-   * Returns true if {@code follower} is deferred, so that it normally receives new entries only
-   * with the next heartbeat.
-   */
+  /** Returns true if {@code follower} is deferred, so that it receives new entries with a delay. */
   public boolean isDeferred(PeerId follower) {
     return deferred.contains(follower);
   }
