@@ -49,7 +49,11 @@ public record Bytes(byte[] array, int offset, int size) {
 
   @Override
   public int hashCode() {
-    return buffer().hashCode();
+    var hash = 1;
+    for (var i = offset + size - 1; i >= offset; i--) {
+      hash = 31 * hash + array[i];
+    }
+    return hash;
   }
 
   @Override
