@@ -2,6 +2,7 @@ package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,7 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.OnePortNodes;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.Transfers;
 import io.pekkoraft.internal.core.common.files.NodeFormat;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -70,14 +73,21 @@ class ChangedAddressTest {
     awaitUntil(() -> await(group.read(new SumMachine.Get()).exceptionally(_ -> 0L)) == 7);
   }
 
+  private Set<PeerId> changeUntilConfirmed(PeerId via, Address ofN3) throws Exception {
+    var admin = groups.get(via).admin();
+    return awaitValue(
+        () -> await(admin.changeAddress(N3, ofN3).exceptionally(_ -> PeerId.setOf())),
+        storedBy -> !storedBy.isEmpty());
+  }
+
   private Optional<Address> addressOf(PeerId peer, String onNode) {
     return RaftNode.get(nodes.system(onNode)).nodeOf("sum", peer);
   }
 
   @Test
   @DisplayName(
-      "a node moves from remoting to one port without a quorum, and the address reaches a member"
-          + " that was down and survives restarts with the old map")
+      "an address that no quorum has stored is not confirmed, but reaches a member that was down"
+          + " and survives restarts with the old map; the moved peer can complete the quorum")
   void movesToOnePort() throws Exception {
     old.put(N3, new Address("pekko", "nodes", "127.0.0.1", FreePorts.next()));
     startGroup("");
@@ -96,7 +106,9 @@ class ChangedAddressTest {
           .hasMessageContaining("Peer " + taken + " runs on");
     }
     stop(N2);
-    assertThat(await(admin.changeAddress(N3, address))).containsExactly(N1);
+    assertThatThrownBy(() -> await(admin.changeAddress(N3, address)))
+        .hasCauseInstanceOf(OutcomeUnknown.class)
+        .hasMessageContaining("in use on [n1], which is no quorum");
     spawn(N2, old);
     awaitUntil(() -> addressOf(N3, "n2").equals(Optional.of(address)));
 
@@ -105,6 +117,8 @@ class ChangedAddressTest {
     spawn(N2, old);
     spawn(N3, oldWith(N3, address));
     awaitSum(groups.get(N3));
+    assertThat(changeUntilConfirmed(N2, address)).containsExactly(N2, N3);
+    assertThat(directory.resolve("n3/snapshots/sum@addresses")).exists();
 
     var file = directory.resolve("n2/snapshots/sum@addresses");
     assertThat(file).exists();
@@ -132,7 +146,7 @@ class ChangedAddressTest {
     startGroup("pekko-raft.node.accept-newcomers = on");
     var address = OnePortNodes.freeAddress();
     stop(N3);
-    assertThat(await(groups.get(N1).admin().changeAddress(N3, address))).contains(N1);
+    assertThat(changeUntilConfirmed(N1, address)).containsExactly(N1, N2);
     spawn(N3, oldWith(N3, address));
     Transfers.untilSuccess(() -> groups.get(N1).admin().transferLeadership(N3));
 

@@ -2,6 +2,10 @@ package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.NodeAddress;
@@ -12,6 +16,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -108,7 +114,44 @@ public final class AddressChanges {
     }
     return checks
         .thenCompose(_ -> node.addressExchange().change(group, peer, address, timeout))
+        .thenCompose(storedBy ->
+            peers
+                .statuses(List.copyOf(storedBy), timeout)
+                .thenApply(statuses ->
+                    requireQuorum(
+                        peer, storedBy, newestConfiguration(statuses, node.peersOf(group)))))
         .whenCompleteAsync((_, _) -> {}, RaftDispatchers.clients(peers.system()));
+  }
+
+  /**
+   * Returns the newest configuration that the peers report. If these peers are a quorum of it, the
+   * group has committed no newer one. Before the group has formed, all known peers count as voters.
+   */
+  private static Configuration newestConfiguration(
+      List<RaftStatus> statuses, SortedSet<PeerId> known) {
+    return statuses.stream()
+        .map(RaftStatus::configuration)
+        .filter(it -> !it.configuration().equals(Configuration.NONE))
+        .max(Comparator.comparing(VersionedConfiguration::version))
+        .map(VersionedConfiguration::configuration)
+        .orElseGet(() -> Configuration.of(known));
+  }
+
+  private static SortedSet<PeerId> requireQuorum(
+      PeerId peer, SortedSet<PeerId> storedBy, Configuration members) {
+    if (!members.isQuorum(storedBy)) {
+      throw new OutcomeUnknown(
+          "The new address of "
+              + peer
+              + " is in use on "
+              + storedBy
+              + ", which is no quorum of the voters "
+              + members.allVoters()
+              + ", so it could still be lost with a disk. Start "
+              + peer
+              + " at the new address, or start other members, and repeat the request.");
+    }
+    return storedBy;
   }
 
   private static CompletionStage<Void> requireStopped(

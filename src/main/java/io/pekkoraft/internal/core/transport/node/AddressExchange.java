@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Spreads the changes in the {@link AddressBook} of each plain group among the group's members. The
  * changes are not in the Raft log, because a group whose majority has moved could not commit them.
- * Raft's safety does not depend on addresses. Thread-safe.
+ * Raft's safety does not depend on addresses. A change takes effect on each member that stores it,
+ * but {@code AddressChanges} confirms it only when a quorum has. Thread-safe.
  *
  * <p>A request has the line {@code GROUP GROUP-ID}, followed by a line for each change that the
  * sender knows. The reply lists the receiver's changes once it has stored the sender's.
@@ -131,7 +132,8 @@ public final class AddressExchange implements NodeService {
   }
 
   /**
-   * Stores a new address of a peer on the reachable nodes of the group's other peers.
+   * Stores a new address of a peer on the reachable nodes of the group's peers. The peer's own node
+   * is among them once this node knows it at the new address.
    *
    * @return the peers whose nodes have stored the address
    */
@@ -141,7 +143,8 @@ public final class AddressExchange implements NodeService {
     for (var other : addresses.peersOf(group)) {
       addresses
           .of(group, other)
-          .filter(it -> !other.equals(peer) && node.isReachable(it))
+          .filter(it -> !other.equals(peer) || (it.equals(address) && isFinalized(it)))
+          .filter(node::isReachable)
           .ifPresent(it -> others.put(other, it));
     }
     if (!others.values().stream().allMatch(this::isFinalized)) {
