@@ -28,8 +28,6 @@ public final class LeaderBacklogs implements PeerFeature {
   /** Twice the age that followers report, because they start on an entry after the leader. */
   private static final Duration OWN_BACKLOG = ApplyLoop.BACKLOG.multipliedBy(2);
 
-  private static final Duration TRANSFER_BACKOFF = Duration.ofSeconds(5);
-
   private final PeerContext context;
   private final ApplierView applier;
   private final ApplyLoop applyLoop;
@@ -38,7 +36,7 @@ public final class LeaderBacklogs implements PeerFeature {
   /** For each follower with a backlog, the number of heartbeats until its report expires. */
   private final SortedMap<PeerId, Integer> reports = new TreeMap<>();
 
-  private long nextTransferNanos;
+  private final TransferAttempts attempts;
 
   public LeaderBacklogs(
       PeerContext context, ApplierView applier, ApplyLoop applyLoop, LeaderParts leader) {
@@ -46,7 +44,7 @@ public final class LeaderBacklogs implements PeerFeature {
     this.context = context;
     this.applier = applier;
     this.leader = leader;
-    this.nextTransferNanos = context.nanoTime();
+    this.attempts = new TransferAttempts(context.nanoTime());
   }
 
   @Override
@@ -67,12 +65,11 @@ public final class LeaderBacklogs implements PeerFeature {
     reports.values().removeIf(heartbeats -> heartbeats == 0);
     if (leader.replicator().firstOwnIndex().isAfter(applier.lastApplied())
         && applyLoop.backlogAge().compareTo(OWN_BACKLOG) >= 0
-        && context.nanoTime() - nextTransferNanos >= 0) {
-      Optional<PeerId> successor = leader.successors().best(this::canTakeOver);
-      if (successor.isPresent()) {
-        nextTransferNanos = context.nanoTime() + TRANSFER_BACKOFF.toNanos();
-        leader.transfer().start(successor, Cause.APPLY_BACKLOG);
-      }
+        && !leader.transfer().isUnderWay()) {
+      Optional<PeerId> successor =
+          attempts.next(
+              among -> leader.successors().best(among.and(this::canTakeOver)), context.nanoTime());
+      leader.transfer().start(successor, Cause.APPLY_BACKLOG);
     }
   }
 
