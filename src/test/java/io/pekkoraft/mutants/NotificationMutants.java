@@ -86,10 +86,7 @@ final class NotificationMutants {
             "notifications: a subscriber takes a late reply for the current one",
             ONCE,
             Scenario.LATE_PAGE,
-            edit(
-                SUBSCRIBER,
-                "reply.attempt() == attempt ? onReply(reply) : this",
-                "onReply(reply)")),
+            edit(SUBSCRIBER, "isAwaited(reply) ? onReply(reply) : this", "onReply(reply)")),
         mutant(
             "notifications: a resuming subscriber begins at the group's current index",
             ONCE,

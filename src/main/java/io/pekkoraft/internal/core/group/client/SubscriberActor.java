@@ -190,7 +190,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   @Override
   public Receive<Object> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Reply.class, reply -> reply.attempt() == attempt ? onReply(reply) : this)
+        .onMessage(Reply.class, reply -> isAwaited(reply) ? onReply(reply) : this)
         .onMessageEquals(Message.FETCH, this::onFetch)
         .onMessageEquals(Message.CANCEL, Behaviors::stopped)
         .onMessage(NoReply.class, silent -> onSilence(silent.from()))
@@ -272,7 +272,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
         .<IndexedResult<Long>>ask(
             to,
             replyTo -> new ReadWithIndex<>(new OpenSubscription(), consistency, replyTo),
-            replyTimeout(),
+            start.timeout(),
             onReply(to));
   }
 
@@ -283,6 +283,14 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   }
 
   // Handling replies.
+
+  /**
+   * Any attempt may open the subscription. A busy leader might answer each one later than the next
+   * is sent, and would then be asked in vain until the subscription fails.
+   */
+  private boolean isAwaited(Reply reply) {
+    return reply.attempt() == attempt || (!isOpen() && reply.reply().isSuccess());
+  }
 
   private Behavior<Object> onReply(Reply reply) {
     attempt++;

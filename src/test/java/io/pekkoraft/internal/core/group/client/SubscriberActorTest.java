@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
@@ -19,6 +20,7 @@ import io.pekkoraft.protocol.ClientMessage.PollKeys;
 import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -34,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Tests a subscriber during a rolling upgrade, in which some peers do not know {@link PollKeys}.
+ * Tests a subscriber against scripted peers, of which the old ones do not know {@link PollKeys}.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SubscriberActorTest {
@@ -47,7 +49,7 @@ class SubscriberActorTest {
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
 
-  private final class Peers implements PeerTransport {
+  private class Peers implements PeerTransport {
     @Override
     @SuppressWarnings("unchecked")
     public <A> boolean ask(
@@ -71,11 +73,16 @@ class SubscriberActorTest {
 
   /** Returns the first page of a subscription, or its error. */
   private Object outcome(Keys keys, String... peers) throws Exception {
+    return outcome(new Peers(), keys, peers);
+  }
+
+  private Object outcome(PeerTransport transport, Keys keys, String... peers) throws Exception {
     var outcome = new CompletableFuture<Object>();
     var settings = PeerSettings.create(kit.system());
     var ids = List.copyOf(PeerId.setOf(peers));
     var setup =
-        new ClientSetup("g", () -> ids, settings, new Peers(), () -> 0, new SplittableRandom(1));
+        new ClientSetup(
+            "g", () -> ids, settings, transport, System::nanoTime, new SplittableRandom(1));
     var start = SubscriptionStart.of(Optional.empty(), Optional.empty(), settings).withKeys(keys);
     var listener =
         new SubscriberActor.Listener() {
@@ -109,5 +116,39 @@ class SubscriberActorTest {
     assertThat(outcome(Keys.prefix("a"), "old1", "old2", "upgraded"))
         .isEqualTo(PAGE.notifications());
     assertThat(outcome(Keys.prefix("a"), "old1", "old2").toString()).contains("0.5.0 or later");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a subscription opens although the leader answers only after the next attempt")
+  void lateAnswer() throws Exception {
+    var timeouts = new ArrayList<Duration>();
+    var late =
+        new Peers() {
+          private Runnable firstAnswer;
+
+          @Override
+          public <A> boolean ask(
+              PeerId to,
+              Function<ActorRef<StatusReply<A>>, Request<A>> request,
+              Duration timeout,
+              Consumer<StatusReply<A>> onReply) {
+            timeouts.add(timeout);
+            if (firstAnswer == null) {
+              firstAnswer = () -> super.ask(to, request, timeout, onReply);
+            } else if (request.apply(kit.system().ignoreRef()) instanceof PollNotifications) {
+              super.ask(to, request, timeout, onReply);
+            } else if (timeouts.size() == 2) {
+              firstAnswer.run();
+            } else {
+              var error = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "A third attempt");
+              onReply.accept(StatusReply.error(error));
+            }
+            return true;
+          }
+        };
+
+    assertThat(outcome(late, Keys.all(), "p1")).isEqualTo(PAGE.notifications());
+    assertThat(timeouts.getFirst()).isEqualTo(PeerSettings.create(kit.system()).client().timeout());
   }
 }
