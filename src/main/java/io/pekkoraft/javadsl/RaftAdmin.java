@@ -161,12 +161,15 @@ public final class RaftAdmin {
 
   /**
    * Tells the group that the node of a peer has another address. Stop the peer first, and call this
-   * method on any node but the peer's own. No quorum is needed. The members store the address, pass
-   * it on to members that were down and to clients, and prefer it to the map that was passed to
-   * {@link RaftGroup}. The call is safe to repeat.
+   * method on any node but the peer's own. The members store the address, pass it on to members
+   * that were down and to clients, and prefer it to the map that was passed to {@link RaftGroup}.
+   * The call is safe to repeat.
    *
-   * @return a future with the peers whose nodes have stored the address, which are those that
-   *     answer. If it fails with {@link RaftException.ChangeRefused}, nothing has changed
+   * @return a future that completes with the peers whose nodes have stored the address, once they
+   *     are a quorum. If fewer answer, for example because most nodes have moved, they use the
+   *     address anyway, and the future fails with {@link RaftException.OutcomeUnknown}: start the
+   *     peer at its new address, and repeat the call. If it fails with {@link
+   *     RaftException.ChangeRefused}, nothing has changed
    * @throws IllegalArgumentException if the address lacks a host or a valid port
    * @throws IllegalStateException if this is a machine group that was obtained from {@code
    *     ClusterRaft}, whose nodes are found at any address
@@ -579,7 +582,18 @@ public final class RaftAdmin {
     return stopped;
   }
 
-  void stopAnnouncing() {
+  /**
+   * Records that the peers have stopped with the actor that spawned them. A later {@link #stop}
+   * must not reach the peers that the restarted actor has spawned under the same ids.
+   */
+  synchronized void stoppedWithActor() {
+    stopAnnouncing();
+    if (stopped == null || stopped.toCompletableFuture().isCompletedExceptionally()) {
+      stopped = CompletableFuture.completedStage(Done.done());
+    }
+  }
+
+  private void stopAnnouncing() {
     RaftNode.find(peers.system())
         .ifPresent(node -> ownPeers.forEach(peer -> node.stopAnnouncing(name(), peer)));
   }

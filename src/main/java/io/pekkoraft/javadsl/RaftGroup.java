@@ -28,6 +28,7 @@ import io.pekkoraft.internal.core.group.PeerDataCheck;
 import io.pekkoraft.internal.core.group.PeerFactory;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.PeerStorage;
+import io.pekkoraft.internal.core.group.RequestLimit;
 import io.pekkoraft.internal.core.group.ServedPeers;
 import io.pekkoraft.internal.core.group.SubscriptionRegistry;
 import io.pekkoraft.internal.core.group.client.SubscriptionStart;
@@ -81,6 +82,7 @@ public final class RaftGroup {
   private final RaftAdmin admin;
   private final boolean hasDirectCallbacks;
   private final SubscriptionRegistry subscriptions;
+  private final RequestLimit localStates;
 
   /**
    * The registrations that {@link #spawnWhileLeader} has created and that have not been stopped
@@ -120,6 +122,9 @@ public final class RaftGroup {
     this.admin = new RaftAdmin(peers, ownPeers, values, guardian, router, isPlaced);
     this.hasDirectCallbacks = false;
     this.subscriptions = SubscriptionRegistry.get(peers.system());
+    this.localStates =
+        new RequestLimit(
+            values.limits().clientMaxPending(), "requests for the state of group " + peers.group());
     this.leaderActors = ConcurrentHashMap.newKeySet();
     this.listedNodes = Map.of();
   }
@@ -130,6 +135,7 @@ public final class RaftGroup {
     this.admin = group.admin;
     this.hasDirectCallbacks = hasDirectCallbacks;
     this.subscriptions = group.subscriptions;
+    this.localStates = group.localStates;
     this.leaderActors = group.leaderActors;
   }
 
@@ -461,7 +467,7 @@ public final class RaftGroup {
     var group = new RaftGroup(peers, ownPeers, settings, Optional.of(guardian));
     if (parent.actor().isPresent()) {
       stopped.thenRun(() -> {
-        group.admin.stopAnnouncing();
+        group.admin.stoppedWithActor();
         group.leaderActors.forEach(LeaderActor::stop);
       });
     }
@@ -654,7 +660,7 @@ public final class RaftGroup {
     requireNonNull(consistency, "consistency must not be null");
     return new LocalStateRequest<>(
             admin.groupPeers(), router, admin.settings().client(), type, consistency)
-        .run();
+        .run(localStates);
   }
 
   /**

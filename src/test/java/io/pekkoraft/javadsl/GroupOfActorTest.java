@@ -117,6 +117,22 @@ class GroupOfActorTest {
   }
 
   @Test
+  @DisplayName("stopping the handle from before a restart does not disturb the new peers")
+  void formerHandle() throws Exception {
+    var groups = KIT.createTestProbe(RaftGroup.class);
+    var owner =
+        KIT.spawn(
+            owner(
+                context -> RaftGroup.spawn(context, "former", PEERS, SumMachine::new),
+                groups.ref()));
+    var former = groups.receiveMessage(PATIENCE);
+    owner.tell("fail");
+    await(groups.receiveMessage(PATIENCE).propose(new Add(1)));
+
+    assertThat(former.stop().toCompletableFuture()).as("no peer was asked").isCompleted();
+  }
+
+  @Test
   @DisplayName("the error of a second spawn says how to tie the group to an actor")
   void advice() throws Exception {
     await(RaftGroup.spawn(KIT.system(), "free", PEERS, SumMachine::new).propose(new Add(1)));

@@ -19,6 +19,7 @@ import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.CommandRefused.Reason;
 import io.pekkoraft.ReadConsistency;
@@ -33,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
@@ -238,5 +240,22 @@ class LocalStateTest {
         RaftSettings.create(kit.system(), ConfigFactory.parseString("client.timeout = 50ms"));
     var group = RaftGroup.of(kit.system(), "absent", PeerId.setOf("p1"), settings);
     assertRefused(group.localState(Writes.class, LATEST), Reason.NO_LOCAL_STATE, "runs no peer");
+  }
+
+  @Test
+  @DisplayName("a request beyond the caller's limit is refused at once")
+  void burst() {
+    var limit = ConfigFactory.parseString("limits-for-tests.client.max-pending = 1");
+    var settings = RaftSettings.create(kit.system(), limit);
+    var group = RaftGroup.of(kit.system(), "absent", PeerId.setOf("p1"), settings);
+    var first = group.localState(Writes.class, LATEST).toCompletableFuture();
+
+    assertThat(group.localState(Writes.class, LATEST))
+        .failsWithin(Duration.ZERO)
+        .withThrowableOfType(ExecutionException.class)
+        .withCauseInstanceOf(RaftException.Overloaded.class);
+
+    first.cancel(false);
+    assertThat(group.localState(Writes.class, LATEST)).isNotDone();
   }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
@@ -45,6 +46,7 @@ public final class LocalStateRequest<S> {
   private final Duration resendAfter;
   private final long deadlineNanos;
   private final CompletableFuture<LocalState<S>> result = new CompletableFuture<>();
+  private final AtomicReference<@Nullable RequestLimit> counted = new AtomicReference<>();
 
   /**
    * The last refusal, which explains more than the timeout of an attempt just before the deadline.
@@ -68,11 +70,20 @@ public final class LocalStateRequest<S> {
     this.deadlineNanos = registry.nanoTime() + timeout.toNanos();
   }
 
-  public CompletionStage<LocalState<S>> run() {
+  /** Starts the request, or fails at once if {@code limit} has been reached. */
+  public CompletionStage<LocalState<S>> run(RequestLimit limit) {
+    if (!limit.tryAcquire()) {
+      return CompletableFuture.failedFuture(limit.refusal());
+    }
+    counted.set(limit);
     // Timers do not fire after the actor system has terminated.
     Runnable onTermination = () -> fail(notServed("The actor system has terminated."));
     registry.terminationTasks().add(onTermination);
-    var _ = result.whenComplete((_, _) -> registry.terminationTasks().remove(onTermination));
+    var _ =
+        result.whenComplete((_, _) -> {
+          uncount(); // The caller may have canceled the future.
+          registry.terminationTasks().remove(onTermination);
+        });
     if (registry.hasTerminated()) {
       onTermination.run();
     } else {
@@ -154,6 +165,7 @@ public final class LocalStateRequest<S> {
   }
 
   private void complete(CaptureState.Captured captured) {
+    uncount();
     Object state = captured.state();
     if (!type.isInstance(state)) {
       fail(
@@ -173,7 +185,15 @@ public final class LocalStateRequest<S> {
   }
 
   private void fail(Throwable failure) {
+    uncount();
     result.completeExceptionally(failure);
+  }
+
+  private void uncount() {
+    RequestLimit limit = counted.getAndSet(null);
+    if (limit != null) {
+      limit.release();
+    }
   }
 
   private NotLeader notServed(String cause) {
