@@ -14,13 +14,15 @@
   <modules>
     <module>harness</module>
     <!-- One module for each system, so that their dependencies do not meet. -->
-    <module>pekko-raft</module>
+    <module>plain-group</module>
     <module>sofajraft</module>
     <module>jgroups-raft</module>
     <module>microraft</module>
     <module>ratis</module>
     <module>etcd</module>
     <module>aeron</module>
+    <!-- The benchmarks of the journal, and the programs that set up their own groups. -->
+    <module>pekko-raft</module>
     <!-- JMH benchmarks of single rules and formats. -->
     <module>micro</module>
   </modules>
@@ -41,6 +43,9 @@
     <aeron.version>1.51.0</aeron.version>
     <jetcd.version>0.8.7</jetcd.version>
 
+    <!-- The version that Pekko uses, so that all systems serialize with the same code. -->
+    <jackson.version>2.21.6</jackson.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jfreechart.version>1.5.6</jfreechart.version>
     <picocli.version>4.7.7</picocli.version>

@@ -20,5 +20,10 @@
       <artifactId>aeron-all</artifactId>
       <version>${aeron.version}</version>
     </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-cbor</artifactId>
+      <version>${jackson.version}</version>
+    </dependency>
   </dependencies>
 </project>

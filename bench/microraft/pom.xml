@@ -21,9 +21,9 @@
       <version>${microraft.version}</version>
     </dependency>
     <dependency>
-      <groupId>io.microraft</groupId>
-      <artifactId>microraft-store-sqlite</artifactId>
-      <version>${microraft.version}</version>
+      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <artifactId>jackson-dataformat-cbor</artifactId>
+      <version>${jackson.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -13,17 +13,13 @@
   <dependencies>
     <dependency>
       <groupId>${project.groupId}</groupId>
-      <artifactId>harness</artifactId>
+      <artifactId>plain-group</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- It brings the Netty that applications get by default. -->
       <groupId>io.pekkoraft</groupId>
       <artifactId>pekko-raft_2.13</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-      <version>${rocksdb.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
@@ -69,11 +65,6 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-serialization-jackson_2.13</artifactId>
       <version>${pekko.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.pcollections</groupId>
-      <artifactId>pcollections</artifactId>
-      <version>${pcollections.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

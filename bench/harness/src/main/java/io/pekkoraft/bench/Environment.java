@@ -1,11 +1,9 @@
 package io.pekkoraft.bench;
 
 import io.pekkoraft.bench.cluster.Cluster;
-import io.pekkoraft.bench.load.SyncedWrite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.Callable;
@@ -13,10 +11,8 @@ import picocli.CommandLine;
 
 /** The machine and the directories of a benchmark. */
 final class Environment {
-  private static final Duration SYNC_TEST_DURATION = Duration.ofSeconds(2);
-
-  /** The directory of the benchmark's Maven build; {@code run} and {@code quick} set it. */
-  private static final Path HOME = Path.of(System.getProperty("bench.home", "."));
+  /** The directory of the benchmark's Maven build, which {@code run} sets. */
+  static final Path HOME = Path.of(System.getProperty("bench.home", ".")).toAbsolutePath();
 
   private Environment() {}
 
@@ -48,18 +44,19 @@ final class Environment {
   }
 
   /**
-   * Creates the directories, and deletes the data of benchmarks that were killed. The peers' data
-   * is in the build directory.
+   * Creates the directory for the peers' data and other temporary files, which is named after this
+   * process. Deletes the directories of benchmarks that were killed.
    */
-  static Cluster.Directories directories(Path output) throws IOException {
-    var data = Files.createDirectories(HOME.resolve("target/data"));
-    Cluster.deleteLeftovers(data);
-    return new Cluster.Directories(HOME, data, Files.createDirectories(output.resolve("logs")));
-  }
-
-  /** The median duration of a synced write on the disk of the peers, in milliseconds. */
-  static double syncedWriteMillis(Cluster.Directories directories, int bytes) throws IOException {
-    return SyncedWrite.medianMillis(directories.data(), bytes, SYNC_TEST_DURATION);
+  static Path newData() throws IOException {
+    var parent = Files.createDirectories(HOME.resolve("target/data"));
+    try (var earlier = Files.list(parent)) {
+      for (var directory : earlier.toList()) {
+        if (!Files.exists(Path.of("/proc").resolve(directory.getFileName()))) {
+          Cluster.delete(directory);
+        }
+      }
+    }
+    return Files.createDirectories(parent.resolve("" + ProcessHandle.current().pid()));
   }
 
   static boolean hasEtcd() {

@@ -6,11 +6,15 @@ import io.aeron.archive.ArchiveThreadingMode;
 import io.aeron.archive.client.AeronArchive;
 import io.aeron.cluster.ClusteredMediaDriver;
 import io.aeron.cluster.ConsensusModule;
+import io.aeron.cluster.client.AeronCluster;
 import io.aeron.cluster.service.ClusteredServiceContainer;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
+import io.pekkoraft.bench.load.Requests;
+import io.pekkoraft.bench.load.Workload;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.agrona.concurrent.BackoffIdleStrategy;
@@ -18,14 +22,17 @@ import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NoOpLock;
 
 /**
- * A member of an Aeron Cluster, with a client on the leader. Unlike with Aeron's defaults, the log
- * is synced before each acknowledgement. {@code jvm.options} has the further tuning.
+ * A member of an Aeron Cluster, or a client with a media driver of its own. Unlike with Aeron's
+ * defaults, the log is synced before each acknowledgement. {@code jvm.options} has the further
+ * tuning.
  */
 public final class AeronPeer implements RaftPeer {
   private static final String HOST = "127.0.0.1";
   private static final String LOCAL_CHANNEL = "aeron:ipc?term-length=64k";
   private static final String ANY_PORT = "aeron:udp?endpoint=" + HOST + ":0";
+  private static final String SESSION_CHANNEL = "aeron:ipc?term-length=4m";
   private static final int SYNC_DATA = 1;
+  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** Deletes Aeron's buffers in shared memory when this process has ended, also by a kill. */
   private static final String CLEANER = "read -r nothing; rm -rf \"$0\"";
@@ -34,8 +41,12 @@ public final class AeronPeer implements RaftPeer {
   private static final int PORTS = 5;
 
   private final CountingService service = new CountingService();
+  private PeerOptions options;
   private AeronSession session;
   private String buffers;
+
+  /** Whether this process is sending requests. */
+  private volatile boolean isCaller;
 
   /** Kept, so that its input stays open. */
   private Process cleaner;
@@ -48,17 +59,54 @@ public final class AeronPeer implements RaftPeer {
     return new BackoffIdleStrategy(0, 50, 1000, TimeUnit.MICROSECONDS.toNanos(100));
   }
 
+  /** A client's threads rest between its loads, so that they do not slow the other cases. */
+  private IdleStrategy clientIdleStrategy() {
+    var polling = idleStrategy();
+    return new IdleStrategy() {
+      @Override
+      public void idle(int work) {
+        if (work > 0) {
+          reset();
+        } else {
+          idle();
+        }
+      }
+
+      @Override
+      public void idle() {
+        if (isCaller) {
+          polling.idle();
+        } else {
+          LockSupport.parkNanos(REST_NANOS);
+        }
+      }
+
+      @Override
+      public void reset() {
+        polling.reset();
+      }
+    };
+  }
+
   @Override
   public void start(PeerOptions options) throws IOException {
+    this.options = options;
     buffers = CommonContext.getAeronDirectoryName() + "-bench-" + options.port();
-    cleaner = new ProcessBuilder("sh", "-c", CLEANER, buffers).start();
-    var clusterDirectory = options.directory().resolve("cluster").toFile();
-    ClusteredMediaDriver.launch(
+    var cleaning = new ProcessBuilder("sh", "-c", CLEANER, buffers);
+    cleaning.environment().remove("LD_PRELOAD"); // The cleaner outlives that library's files.
+    cleaner = cleaning.start();
+    var driver =
         new MediaDriver.Context()
             .aeronDirectoryName(buffers)
             .dirDeleteOnStart(true)
-            .threadingMode(ThreadingMode.SHARED)
-            .sharedIdleStrategy(idleStrategy()),
+            .threadingMode(ThreadingMode.SHARED);
+    if (options.isClient()) {
+      MediaDriver.launch(driver.sharedIdleStrategy(clientIdleStrategy()));
+      return;
+    }
+    var clusterDirectory = options.directory().resolve("cluster").toFile();
+    ClusteredMediaDriver.launch(
+        driver.sharedIdleStrategy(idleStrategy()),
         archive(options),
         consensus(options).clusterDir(clusterDirectory));
     ClusteredServiceContainer.launch(
@@ -68,7 +116,6 @@ public final class AeronPeer implements RaftPeer {
             .idleStrategySupplier(AeronPeer::idleStrategy)
             .archiveContext(archiveClient())
             .clusteredService(service));
-    session = AeronSession.start(buffers, service::isLeader);
   }
 
   private Archive.Context archive(PeerOptions options) {
@@ -123,18 +170,34 @@ public final class AeronPeer implements RaftPeer {
   }
 
   @Override
-  public boolean isLeader() {
-    return service.isLeader() && session.isConnected();
-  }
-
-  @Override
-  public void propose(byte[] command, Callback callback) {
-    session.send(command, callback);
+  public boolean leads(Workload workload) {
+    return service.isLeader();
   }
 
   /** Aeron Cluster has no reads, so a linearizable read is a message in the log. */
   @Override
-  public void read(Callback callback) {
-    session.send(new byte[Long.BYTES], callback);
+  public Requests open(Workload workload) {
+    isCaller = true;
+    if (session == null) {
+      session = new AeronSession(sessionContext(), clientIdleStrategy());
+    }
+    Requests.Sender reader = callback -> session.send(CountingService.QUERY, callback);
+    return Requests.ofBytes(
+            workload, session::send, reader, () -> (Long) reader.await(1, TimeUnit.MINUTES))
+        .withRelease(() -> isCaller = false);
+  }
+
+  private AeronCluster.Context sessionContext() {
+    var context = new AeronCluster.Context().aeronDirectoryName(buffers);
+    if (!options.isClient()) {
+      return context.ingressChannel(SESSION_CHANNEL).egressChannel(SESSION_CHANNEL);
+    }
+    return context
+        .ingressChannel("aeron:udp?term-length=4m")
+        .ingressEndpoints(
+            options.numbers().stream()
+                .map(peer -> (peer - 1) + "=" + HOST + ":" + options.port(peer))
+                .collect(Collectors.joining(",")))
+        .egressChannel(ANY_PORT + "|term-length=4m");
   }
 }

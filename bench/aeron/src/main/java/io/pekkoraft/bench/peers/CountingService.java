@@ -7,11 +7,14 @@ import io.aeron.cluster.service.ClientSession;
 import io.aeron.cluster.service.Cluster;
 import io.aeron.cluster.service.ClusteredService;
 import io.aeron.logbuffer.Header;
+import io.pekkoraft.bench.load.JacksonCommands;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Counts the messages, and replies to each with the count. It takes no snapshots. */
+/** Counts the commands, and replies to each message with the count. It takes no snapshots. */
 final class CountingService implements ClusteredService {
+  static final byte[] QUERY = new byte[1];
+
   private final UnsafeBuffer reply = new UnsafeBuffer(new byte[Long.BYTES]);
   private volatile boolean isLeader;
   private Cluster cluster;
@@ -34,7 +37,12 @@ final class CountingService implements ClusteredService {
   @Override
   public void onSessionMessage(
       ClientSession session, long time, DirectBuffer bytes, int offset, int length, Header header) {
-    reply.putLong(0, ++count);
+    if (bytes.getByte(offset) != 0) {
+      var command = new byte[length];
+      bytes.getBytes(offset, command);
+      JacksonCommands.read(command);
+    }
+    reply.putLong(0, length == QUERY.length ? count : ++count);
     while (session.offer(reply, 0, Long.BYTES) < 0) {
       cluster.idleStrategy().idle();
     }

@@ -3,27 +3,34 @@ package io.pekkoraft.bench.peers;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.PutOption;
+import io.pekkoraft.bench.load.Requests;
+import io.pekkoraft.bench.load.Requests.Callback;
+import io.pekkoraft.bench.load.Workload;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * A server of etcd, and a client that is connected to it. Unlike the other systems, etcd is not
  * embedded: each request crosses a connection to the server.
  */
-public class EtcdPeer implements RaftPeer {
-  private static final int KEYS = 1000;
+public final class EtcdPeer implements RaftPeer {
+  private static final int FEW_KEYS = 1000;
   private static final int SECONDS_TO_START = 60;
+  private static final ByteSequence LOCK = bytes("lock");
 
-  private final List<ByteSequence> keys =
-      IntStream.range(0, KEYS).mapToObj(number -> bytes("key-" + number)).toList();
-  private final AtomicInteger next = new AtomicInteger();
+  private final Keys manyKeys = new Keys();
+  private final Queue<Long> unusedLeases = new ConcurrentLinkedQueue<>();
   private ServerProcess server;
   private String endpoint;
   private Client client;
@@ -47,10 +54,6 @@ public class EtcdPeer implements RaftPeer {
       }
       TimeUnit.MILLISECONDS.sleep(50);
     }
-  }
-
-  final Client client() {
-    return client;
   }
 
   private List<String> serverCommand(PeerOptions options) {
@@ -95,7 +98,7 @@ public class EtcdPeer implements RaftPeer {
 
   private boolean acceptsCommands() throws InterruptedException {
     try {
-      store.put(keys.get(0), bytes("started")).get(1, TimeUnit.SECONDS);
+      store.put(bytes("started"), bytes("")).get(1, TimeUnit.SECONDS);
       return true;
     } catch (ExecutionException | TimeoutException e) {
       return false;
@@ -103,7 +106,7 @@ public class EtcdPeer implements RaftPeer {
   }
 
   @Override
-  public boolean isLeader() {
+  public boolean leads(Workload workload) {
     try {
       var status = client.getMaintenanceClient().statusMember(endpoint).get(1, TimeUnit.SECONDS);
       return status.getLeader() == status.getHeader().getMemberId();
@@ -115,15 +118,57 @@ public class EtcdPeer implements RaftPeer {
   }
 
   @Override
-  public void propose(byte[] command, Callback callback) {
-    store
-        .put(keys.get(Math.floorMod(next.getAndIncrement(), KEYS)), ByteSequence.from(command))
-        .whenComplete((reply, failure) -> callback.completed(failure));
+  public Requests open(Workload workload) throws Exception {
+    if (workload.operation() == Workload.Operation.LOCK) {
+      // Acquiring creates a key, and releasing deletes it.
+      return new Requests(this::lock, () -> revision() / 2);
+    }
+    var isLarge = workload.variant() == Workload.Variant.DISK;
+    if (isLarge) {
+      fill();
+    }
+    Supplier<String> names =
+        isLarge ? manyKeys::next : () -> "key-" + ThreadLocalRandom.current().nextInt(FEW_KEYS);
+    return Requests.ofBytes(
+        workload,
+        (value, callback) ->
+            store.put(bytes(names.get()), ByteSequence.from(value)).whenComplete(callback),
+        callback -> store.get(bytes(names.get())).whenComplete(callback),
+        this::revision);
   }
 
-  @Override
-  public void read(Callback callback) {
-    store.get(keys.get(0)).whenComplete((reply, failure) -> callback.completed(failure));
+  /** Each change of the keys increments the revision. */
+  private long revision() throws Exception {
+    return store.get(LOCK).get(1, TimeUnit.MINUTES).getHeader().getRevision();
+  }
+
+  private void fill() throws Exception {
+    if (store.get(bytes(Keys.name(Keys.COUNT - 1))).get(1, TimeUnit.MINUTES).getCount() == 0) {
+      var value = ByteSequence.from(new byte[Long.BYTES]);
+      Keys.fill(
+          Keys.COUNT,
+          keys -> {
+            var puts = keys.stream().map(key -> Op.put(bytes(key), value, PutOption.DEFAULT));
+            return store.txn().Then(puts.toArray(Op[]::new)).commit();
+          });
+    }
+  }
+
+  /** Each contender keeps its lease, which is so long that it needs no renewal. */
+  private void lock(Callback callback) {
+    var unused = unusedLeases.poll();
+    long lease =
+        unused != null
+            ? unused
+            : client.getLeaseClient().grant(TimeUnit.DAYS.toSeconds(1)).join().getID();
+    var locks = client.getLockClient();
+    locks
+        .lock(LOCK, lease)
+        .thenCompose(held -> locks.unlock(held.getKey()))
+        .whenComplete((released, failure) -> {
+          unusedLeases.add(lease);
+          callback.completed(failure);
+        });
   }
 
   @Override

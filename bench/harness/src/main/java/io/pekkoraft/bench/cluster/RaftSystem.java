@@ -1,129 +1,80 @@
 package io.pekkoraft.bench.cluster;
 
+import io.pekkoraft.bench.load.Workload;
+import io.pekkoraft.bench.load.Workload.Caller;
+import io.pekkoraft.bench.load.Workload.Variant;
+import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A system to measure: a Raft implementation with its configuration.
+ * A system to measure: an implementation of Raft with its build and its configuration.
  *
- * @param name the name in options and results
- * @param module the directory of the Maven module that contains it
- * @param peerClass the name of its {@link io.pekkoraft.bench.peers.RaftPeer}, without the package
- * @param peers the number of peers in a group
- * @param sharesProcess whether all peers run in one process
- * @param properties the system properties of its processes
- * @param maxHeap the largest heap of each process, as in {@code -Xmx}
+ * @param name the name in the results
+ * @param javaArguments the class path and the options of its JVMs
+ * @param isRelease whether it is release 0.4.0 of Pekko Raft, which lacks some cases
  */
 public record RaftSystem(
-    String name,
-    String module,
-    String peerClass,
-    int peers,
-    boolean sharesProcess,
-    Map<String, String> properties,
-    String maxHeap) {
-  private static final String OWN_MODULE = "pekko-raft";
-
-  /** The system property with the configuration files of our library, separated by commas. */
-  private static final String CONFIG = "bench.config";
-
-  /** Our library over its own TCP connections, with a process for each peer. */
-  public static final RaftSystem PEKKO_RAFT = system(OWN_MODULE, "PekkoRaftPeer");
-
-  /** With raw bytes as commands and callbacks on the leader's thread, like the other systems. */
-  public static final RaftSystem PEKKO_RAFT_TUNED =
-      PEKKO_RAFT.withProperty("bench.tuned", "true").withName("pekko-raft-tuned");
-
-  public static final RaftSystem SOFAJRAFT = system("sofajraft", "SofaJRaftPeer");
-  public static final RaftSystem JGROUPS_RAFT = system("jgroups-raft", "JGroupsRaftPeer");
-  public static final RaftSystem MICRORAFT = system("microraft", "MicroRaftPeer");
-  public static final RaftSystem RATIS = system("ratis", "RatisPeer");
-  public static final RaftSystem ETCD = system("etcd", "EtcdPeer");
-  public static final RaftSystem AERON = system("aeron", "AeronPeer");
-
-  /** Our library with a state machine that can start timers and publish values. */
-  public static final RaftSystem BYSTANDERS = system(OWN_MODULE, "BystandersPeer");
-
-  /** Our library with the accounts of the guide, and etcd with a key for each account. */
-  public static final RaftSystem ACCOUNTS = system(OWN_MODULE, "AccountsPeer");
-
-  public static final RaftSystem ETCD_ACCOUNTS = system(ETCD.module, "EtcdAccountsPeer");
-
-  /** The sample metadata service, whose servers and client are separate processes. */
-  public static final RaftSystem METADATA = system(OWN_MODULE, "MetadataPeer");
-
-  /** Our library and etcd as lock services: a command takes the one lock and releases it. */
-  public static final List<RaftSystem> LOCKS =
-      List.of(system(OWN_MODULE, "PekkoRaftLockPeer"), system(ETCD.module, "EtcdLockPeer"));
-
-  /** The systems that can be compared, our library first. */
-  private static final List<RaftSystem> ALL =
-      List.of(
-          PEKKO_RAFT,
-          PEKKO_RAFT_TUNED,
-          system(OWN_MODULE, "PekkoRaftOneJvmPeer")
-              .withName("pekko-raft-one-jvm")
-              .withSharedProcess(),
-          SOFAJRAFT,
-          JGROUPS_RAFT,
-          MICRORAFT,
-          RATIS,
-          ETCD,
-          AERON);
-
-  /** A system with the name of its module. */
-  private static RaftSystem system(String module, String peerClass) {
-    return new RaftSystem(module, module, peerClass, 3, false, Map.of(), "2g");
-  }
+    String name, Implementation implementation, List<String> javaArguments, boolean isRelease) {
+  private static final Set<Variant> NOT_IN_RELEASE =
+      Set.of(Variant.PUBLISH, Variant.WATCHED, Variant.STALLED, Variant.DISK, Variant.AOT);
 
   /**
-   * The system with this name.
-   *
-   * @param name one of {@link #names}, {@code pekko-raft:FILE} for our library with the settings of
-   *     this file, or {@code pekko-raft@DIRECTORY} for the version of another checkout
+   * @param text {@code IMPLEMENTATION[@LIBRARY] [JVM-OPTION ...]}
+   * @param commonOptions the JVM options of all systems, which those of the text override
    */
-  public static RaftSystem named(String name) {
-    if (name.startsWith(PEKKO_RAFT.name + ":")) {
-      var file = Path.of(name.substring(PEKKO_RAFT.name.length() + 1)).toAbsolutePath();
-      if (!Files.isReadable(file)) {
-        throw new IllegalArgumentException("Can't read the configuration file " + file);
-      }
-      return PEKKO_RAFT.withConfig(file.toString()).withName(name);
+  public static RaftSystem parse(
+      String name, String text, List<String> commonOptions, ClassPaths classPaths)
+      throws IOException {
+    var words = List.of(text.strip().split("\\s+"));
+    var parts = words.getFirst().split("@", 2);
+    var implementation = implementation(parts[0]);
+    var isOurs = implementation == Implementation.PEKKO_RAFT;
+    if (parts.length > 1 && !isOurs) {
+      throw new IllegalArgumentException("Only pekko-raft can have another build: " + text);
     }
-    if (name.startsWith(PEKKO_RAFT.name + "@")) {
-      var checkout = Path.of(name.substring(PEKKO_RAFT.name.length() + 1)).toAbsolutePath();
-      var module = checkout.resolve("bench").resolve(OWN_MODULE);
-      if (!Files.exists(module.resolve("target/classpath.txt"))) {
-        throw new IllegalArgumentException(
-            "The benchmarks of " + checkout + " are not built. Run bench/run --help there.");
-      }
-      return system(module.toString(), PEKKO_RAFT.peerClass)
-          .withName(PEKKO_RAFT.name + "@" + checkout.getFileName());
+    var jars =
+        classPaths.of(implementation, parts.length > 1 ? ClassPaths.split(parts[1]) : List.of());
+    if (isOurs && !ClassPaths.hasEntry(jars, "io/pekkoraft/StateMachine.class")) {
+      throw new IllegalArgumentException(words.getFirst() + " names no build of Pekko Raft.");
     }
-    return ALL.stream()
-        .filter(system -> system.name.equals(name))
+    var arguments = new ArrayList<String>();
+    arguments.add("-cp");
+    arguments.add(
+        jars.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)));
+    var tuning = classPaths.module(implementation).resolve("jvm.options");
+    if (Files.exists(tuning)) {
+      arguments.add("@" + tuning);
+    }
+    arguments.addAll(commonOptions);
+    arguments.addAll(words.subList(1, words.size()));
+    var isRelease = isOurs && !ClassPaths.hasEntry(jars, "io/pekkoraft/DiskStateMachine.class");
+    return new RaftSystem(name, implementation, arguments, isRelease);
+  }
+
+  private static Implementation implementation(String name) {
+    return Arrays.stream(Implementation.values())
+        .filter(each -> each.toString().equals(name))
         .findFirst()
         .orElseThrow(() ->
             new IllegalArgumentException(
-                "Unknown system "
-                    + name
-                    + "; known are "
-                    + String.join(", ", names())
-                    + ", pekko-raft:FILE with a configuration file, and pekko-raft@DIRECTORY"
-                    + " with another checkout"));
+                "Unknown system " + name + "; known are " + List.of(Implementation.values())));
   }
 
-  public static List<String> names() {
-    return ALL.stream().map(RaftSystem::name).collect(Collectors.toList());
-  }
-
-  /** Whether this is our library, in any configuration. */
+  /** Whether this is our library, in any build and configuration. */
   public boolean isOurs() {
-    return module.equals(OWN_MODULE);
+    return implementation == Implementation.PEKKO_RAFT;
+  }
+
+  public boolean supports(Workload workload) {
+    var isNew = workload.caller() == Caller.OUTSIDE || NOT_IN_RELEASE.contains(workload.variant());
+    return implementation.supports(workload) && !(isRelease && isNew);
   }
 
   /** The name without characters that a file name can't have. */
@@ -131,39 +82,9 @@ public record RaftSystem(
     return name.replaceAll("[^a-zA-Z0-9.-]+", "-");
   }
 
-  public int processes() {
-    return sharesProcess ? 1 : peers;
-  }
-
-  public RaftSystem withName(String newName) {
-    return new RaftSystem(newName, module, peerClass, peers, sharesProcess, properties, maxHeap);
-  }
-
-  public RaftSystem withPeers(int count) {
-    return new RaftSystem(name, module, peerClass, count, sharesProcess, properties, maxHeap);
-  }
-
-  public RaftSystem withMaxHeap(String size) {
-    return new RaftSystem(name, module, peerClass, peers, sharesProcess, properties, size);
-  }
-
-  private RaftSystem withSharedProcess() {
-    return new RaftSystem(name, module, peerClass, peers, true, properties, maxHeap);
-  }
-
-  public RaftSystem withProperty(String key, String value) {
-    var all = new TreeMap<>(properties);
-    all.put(key, value);
-    return new RaftSystem(name, module, peerClass, peers, sharesProcess, all, maxHeap);
-  }
-
-  /**
-   * Adds settings to those of our library.
-   *
-   * @param config the path of a file, or the name of a resource of the module
-   */
-  public RaftSystem withConfig(String config) {
-    var others = properties.get(CONFIG);
-    return withProperty(CONFIG, others == null ? config : config + "," + others);
+  public RaftSystem withOptions(String... options) {
+    var all = new ArrayList<>(javaArguments);
+    all.addAll(List.of(options));
+    return new RaftSystem(name, implementation, all, isRelease);
   }
 }

@@ -2,12 +2,10 @@ package io.pekkoraft.bench.cluster;
 
 import io.pekkoraft.bench.peers.PeerOptions;
 import io.pekkoraft.bench.peers.PeerProcess;
-import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,7 +14,6 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** The benchmark's side of a {@link PeerProcess}. */
 final class RemotePeer {
@@ -28,7 +25,6 @@ final class RemotePeer {
   private final PrintStream commands;
   private final BlockingQueue<String> replies = new LinkedBlockingQueue<>();
   private long serverPid;
-  private Duration recovery = Duration.ZERO;
 
   private RemotePeer(Process process, Path log) {
     this.process = process;
@@ -43,28 +39,27 @@ final class RemotePeer {
   /**
    * Starts a process and does not wait for it.
    *
-   * @param modules the directory that contains the module of each system
+   * @param launcher the words that precede the command
    * @param log the file for the output of the process
    */
-  static RemotePeer start(RaftSystem system, PeerOptions options, Path modules, Path log)
+  static RemotePeer start(RaftSystem system, PeerOptions options, List<String> launcher, Path log)
       throws IOException {
-    var command = new ArrayList<String>();
+    var command = new ArrayList<>(launcher);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(
             "-Xms1g",
-            "-Xmx" + system.maxHeap(),
+            "-Xmx2g",
+            "-Xlog:disable",
+            "-Xlog:all=warning:stderr",
+            // A killed process leaves its copies of native libraries in this directory.
+            "-Djava.io.tmpdir=" + options.directory(),
             "-XX:-UsePerfData",
             "-Djava.net.preferIPv4Stack=true",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"));
-    system.properties().forEach((key, value) -> command.add("-D" + key + "=" + value));
-    var module = modules.resolve(system.module());
-    if (Files.exists(module.resolve("jvm.options"))) {
-      command.add("@" + module.resolve("jvm.options"));
-    }
-    command.addAll(List.of("-cp", classPath(module)));
+    command.addAll(system.javaArguments());
     command.add(PeerProcess.class.getName());
-    command.add(PeerProcess.class.getPackageName() + "." + system.peerClass());
+    command.add(PeerProcess.class.getPackageName() + "." + system.implementation().peerClass());
     command.addAll(options.arguments());
     return new RemotePeer(
         new ProcessBuilder(command)
@@ -73,26 +68,13 @@ final class RemotePeer {
         log);
   }
 
-  private static String classPath(Path module) throws IOException {
-    return module.resolve("target/classes")
-        + File.pathSeparator
-        + Files.readString(module.resolve("target/classpath.txt")).strip();
-  }
-
   void awaitStarted() throws InterruptedException {
-    var started = await(START_LIMIT).split(" ");
-    serverPid = Long.parseLong(started[1]);
-    recovery = Duration.ofNanos(Long.parseLong(started[2]));
+    serverPid = Long.parseLong(await(START_LIMIT));
   }
 
-  /** The time that reading the log at the start has taken; 0 if it is not known. */
-  Duration recovery() {
-    return recovery;
-  }
-
-  /** The process of the server, and that of the load if it is another one. */
-  Stream<Long> pids() {
-    return Stream.of(process.pid(), serverPid).distinct();
+  /** The id of the JVM. */
+  long pid() {
+    return process.pid();
   }
 
   long serverPid() {
@@ -135,6 +117,14 @@ final class RemotePeer {
     ProcessHandle.of(serverPid).ifPresent(ProcessHandle::destroyForcibly);
   }
 
+  /** Lets the JVM exit in order, so that it writes its AOT cache. */
+  void exit() throws InterruptedException {
+    commands.close();
+    if (!process.waitFor(START_LIMIT) || process.exitValue() != 0) {
+      throw new IllegalStateException("The process of a peer has not exited in order; see " + log);
+    }
+  }
+
   /** Kills all processes of this peer, and waits until they have ended. */
   void end() {
     var server = ProcessHandle.of(serverPid);
@@ -146,7 +136,10 @@ final class RemotePeer {
 
   private void readReplies() {
     try (var lines = process.inputReader(StandardCharsets.UTF_8)) {
-      lines.lines().forEach(replies::add);
+      lines
+          .lines()
+          .filter(line -> line.startsWith(PeerProcess.RESULT))
+          .forEach(line -> replies.add(line.substring(PeerProcess.RESULT.length())));
     } catch (IOException | UncheckedIOException e) {
       // The process was ended.
     } finally {

@@ -1,16 +1,16 @@
 package io.pekkoraft.bench.load;
 
-import io.pekkoraft.bench.load.Workload.Operation;
-import io.pekkoraft.bench.peers.RaftPeer;
+import io.pekkoraft.bench.load.Requests.Callback;
+import io.pekkoraft.bench.load.Requests.Sender;
 import io.pekkoraft.bench.results.Measurement;
 import io.pekkoraft.bench.results.Metric;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Collection;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -23,18 +23,28 @@ import org.HdrHistogram.ConcurrentHistogram;
 public final class ClosedLoop {
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(15);
-  private static final int FILL_IN_FLIGHT = 1024;
 
   /** The wait after a failure. Without it, a group without a leader would be asked all the time. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** Makes each command of a process different. */
-  private static final AtomicLong SEQUENCE = new AtomicLong();
+  /**
+   * With many requests in flight, only one in this many is timed, because timing costs a tenth of a
+   * fast read. The number is a prime, so that it is not in step with the size of a batch.
+   */
+  private static final int TIMED_EVERY = 17;
 
-  private final RaftPeer peer;
-  private final Workload workload;
+  private static final int MANY_IN_FLIGHT = 256;
+
+  /** The threads outlive a load, because Linux forgets the switches of a thread that has ended. */
+  private static final Executor THREADS =
+      Executors.newFixedThreadPool(2, Thread.ofPlatform().name("load-", 1).daemon().factory());
+
+  private final Sender sender;
+  private final int inFlight;
+  private final OptionalLong readResult;
   private final Semaphore permits;
-  private final ConcurrentHistogram nanos = new ConcurrentHistogram(LONGEST_NANOS, 3);
+  private final ConcurrentHistogram nanos = new ConcurrentHistogram(LONGEST_NANOS, 2);
+  private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failures = new LongAdder();
   private final AtomicReference<Throwable> firstFailure = new AtomicReference<>();
   private volatile boolean measuring;
@@ -44,21 +54,14 @@ public final class ClosedLoop {
 
   private volatile boolean stopped;
 
-  private ClosedLoop(RaftPeer peer, Workload workload) {
-    this.peer = peer;
-    this.workload = workload;
-    this.permits = new Semaphore(workload.inFlight());
-  }
-
   /**
-   * Runs the load and measures its last part.
-   *
-   * @param pids the processes whose use of the processors is measured
+   * @param readResult the value that each result of type {@code Long} must have, if any
    */
-  public static Measurement run(
-      RaftPeer peer, Workload workload, Duration warmUp, Duration measured, Collection<Long> pids)
-      throws InterruptedException, TimeoutException {
-    return run(peer, workload, warmUp, () -> TimeUnit.NANOSECONDS.sleep(measured.toNanos()), pids);
+  public ClosedLoop(Sender sender, int inFlight, OptionalLong readResult) {
+    this.sender = sender;
+    this.inFlight = inFlight;
+    this.readResult = readResult;
+    this.permits = new Semaphore(inFlight);
   }
 
   /** The measured part of a run. */
@@ -67,65 +70,42 @@ public final class ClosedLoop {
     void awaitEnd() throws InterruptedException;
   }
 
-  /** Runs the load, and measures it from the end of the warm-up to the end of the period. */
-  public static Measurement run(
-      RaftPeer peer, Workload workload, Duration warmUp, Period measured, Collection<Long> pids)
-      throws InterruptedException, TimeoutException {
-    var loop = new ClosedLoop(peer, workload);
-    loop.start();
-    TimeUnit.NANOSECONDS.sleep(warmUp.toNanos());
-    var before = ResourceUsage.of(pids);
-    loop.measuring = true;
-    measured.awaitEnd();
-    loop.measuring = false;
-    var used = ResourceUsage.of(pids).minus(before);
-    loop.stop();
-    return loop.measurement(used);
-  }
-
   /**
-   * Appends this number of commands to the log as fast as possible.
+   * Runs the load, once, and waits for the last reply. The rate and the latencies are those of the
+   * period. The numbers of acknowledged and failed requests are those of the whole load.
    *
-   * @return false if a command has failed, which ends the filling
+   * @param settle the time before the period
    */
-  public static boolean fill(RaftPeer peer, int commands, int payloadBytes) throws Exception {
-    var permits = new Semaphore(FILL_IN_FLIGHT);
-    var failure = new AtomicReference<Throwable>();
-    for (var i = 0; i < commands && failure.get() == null; i++) {
-      permits.acquire();
-      peer.propose(
-          command(payloadBytes),
-          failed -> {
-            if (failed != null) {
-              failure.set(failed);
-            }
-            permits.release();
-          });
+  public Measurement run(Duration settle, Period measured)
+      throws InterruptedException, TimeoutException {
+    var began = System.nanoTime();
+    var before = 0L;
+    measuring = settle.isZero();
+    for (var i = 0; i < Math.min(inFlight, 2); i++) {
+      THREADS.execute(this::send);
     }
-    permits.acquire(FILL_IN_FLIGHT);
-    if (failure.get() != null) {
-      failure.get().printStackTrace();
+    if (!measuring) {
+      Thread.sleep(settle);
+      began = System.nanoTime();
+      before = acknowledged.sum();
+      measuring = true;
     }
-    return failure.get() == null;
-  }
-
-  static byte[] command(int payloadBytes) {
-    var command = new byte[payloadBytes];
-    ByteBuffer.wrap(command).putLong(SEQUENCE.incrementAndGet());
-    return command;
-  }
-
-  private void start() {
-    var threads = workload.inFlight() == 1 ? 1 : 2;
-    for (var i = 1; i <= threads; i++) {
-      var thread = new Thread(this::send, "load-" + i);
-      thread.setDaemon(true);
-      thread.start();
-    }
+    measured.awaitEnd();
+    var rate = (acknowledged.sum() - before) * 1e9 / (System.nanoTime() - began);
+    measuring = false;
+    stop();
+    return new Measurement()
+        .with(Metric.THROUGHPUT, rate)
+        .with(Metric.P50, nanos.getValueAtPercentile(50) / 1e6)
+        .with(Metric.P99, nanos.getValueAtPercentile(99) / 1e6)
+        .with(Metric.ACKNOWLEDGED, acknowledged.sum())
+        .with(Metric.FAILURES, failures.sum());
   }
 
   private void send() {
-    while (true) {
+    var timedEvery = inFlight < MANY_IN_FLIGHT ? 1 : TIMED_EVERY;
+    Callback untimed = this::completed;
+    for (var count = 0L; ; count++) {
       permits.acquireUninterruptibly();
       if (stopped) {
         permits.release();
@@ -135,58 +115,55 @@ public final class ClosedLoop {
         failing = false;
         LockSupport.parkNanos(PAUSE_NANOS);
       }
-      var sent = System.nanoTime();
-      RaftPeer.Callback callback = failure -> completed(sent, failure);
       try {
-        if (workload.operation() == Operation.READ) {
-          peer.read(callback);
-        } else {
-          peer.propose(command(workload.payloadBytes()), callback);
-        }
+        sender.send(count % timedEvery == 0 ? timed(System.nanoTime()) : untimed);
       } catch (Exception refused) {
-        callback.completed(refused);
+        untimed.completed(refused);
       }
     }
   }
 
-  private void completed(long sent, Throwable failure) {
+  private Callback timed(long sent) {
+    return (result, failure) -> {
+      if (measuring && failure == null) {
+        nanos.recordValue(Math.min(System.nanoTime() - sent, LONGEST_NANOS));
+      }
+      completed(result, failure);
+    };
+  }
+
+  private void completed(Object result, Throwable failure) {
     if (failure != null) {
-      firstFailure.compareAndSet(null, failure);
-      failures.increment();
-      failing = true;
-    } else if (measuring) {
-      nanos.recordValue(Math.min(System.nanoTime() - sent, LONGEST_NANOS));
+      failed(failure);
+    } else if (readResult.isPresent()
+        && result instanceof Long count
+        && count != readResult.getAsLong()) {
+      failed(new IllegalStateException("Read " + count + " instead of " + readResult.getAsLong()));
+    } else {
+      acknowledged.increment();
     }
     permits.release();
   }
 
+  private void failed(Throwable failure) {
+    firstFailure.compareAndSet(null, failure);
+    failures.increment();
+    failing = true;
+  }
+
   private void stop() throws InterruptedException, TimeoutException {
     stopped = true;
-    if (!permits.tryAcquire(workload.inFlight(), DRAIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+    if (!permits.tryAcquire(inFlight, DRAIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new TimeoutException(
-          (workload.inFlight() - permits.availablePermits())
+          (inFlight - permits.availablePermits())
               + " requests have had no reply for "
               + DRAIN_LIMIT.toSeconds()
               + " s after the end of the load.");
     }
-    permits.release(workload.inFlight());
+    permits.release(inFlight);
     if (firstFailure.get() != null) {
       System.err.println(failures + " requests have failed; the first one:");
       firstFailure.get().printStackTrace();
     }
-  }
-
-  private Measurement measurement(ResourceUsage used) {
-    var count = (double) nanos.getTotalCount();
-    return new Measurement()
-        .with(Metric.THROUGHPUT, count * 1e9 / used.wallNanos())
-        .with(Metric.P50, nanos.getValueAtPercentile(50) / 1e6)
-        .with(Metric.P99, nanos.getValueAtPercentile(99) / 1e6)
-        .with(Metric.P99_9, nanos.getValueAtPercentile(99.9) / 1e6)
-        .with(Metric.CPU_TIME, used.cpuNanos() / 1e3 / count)
-        .with(Metric.CONTEXT_SWITCHES, used.contextSwitches() / count)
-        .with(Metric.DISK_SYNCS, used.diskSyncs() / count)
-        .with(Metric.COMPILERS, 100.0 * used.compilerNanos() / used.wallNanos())
-        .with(Metric.FAILURES, failures.sum());
   }
 }

@@ -6,23 +6,21 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToLongFunction;
 
 /**
- * The CPU time, context switches and disk syncs of processes, as Linux counts them in {@code
- * /proc}.
+ * The CPU time and disk syncs of processes, as Linux counts them in {@code /proc}.
  *
  * @param wallNanos a point in time; in a result of {@link #minus}, a duration
  * @param cpuNanos the CPU time of all processes, in steps of 10 ms
  * @param compilerNanos the part of it that the JVMs' compilers took
- * @param contextSwitches those of all threads that still run, voluntary or not
  * @param diskSyncs the flushes of all disks of this machine, also those that other processes have
  *     caused
  */
-public record ResourceUsage(
-    long wallNanos, long cpuNanos, long compilerNanos, long contextSwitches, long diskSyncs) {
+public record ResourceUsage(long wallNanos, long cpuNanos, long compilerNanos, long diskSyncs) {
   private static final long CLOCK_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** The column of {@code /proc/diskstats} with the number of completed flushes. */
@@ -33,7 +31,6 @@ public record ResourceUsage(
         System.nanoTime(),
         pids.stream().mapToLong(pid -> cpuNanos(Path.of("/proc/" + pid))).sum(),
         pids.stream().mapToLong(ResourceUsage::compilerNanos).sum(),
-        pids.stream().mapToLong(ResourceUsage::contextSwitches).sum(),
         allDiskSyncs());
   }
 
@@ -42,7 +39,6 @@ public record ResourceUsage(
         wallNanos - earlier.wallNanos,
         cpuNanos - earlier.cpuNanos,
         compilerNanos - earlier.compilerNanos,
-        contextSwitches - earlier.contextSwitches,
         diskSyncs - earlier.diskSyncs);
   }
 
@@ -60,29 +56,43 @@ public record ResourceUsage(
   }
 
   private static long compilerNanos(long pid) {
-    return sumOfThreads(pid, thread -> isCompiler(thread) ? cpuNanos(thread) : 0);
+    return threads(pid).stream()
+        .filter(ResourceUsage::isCompiler)
+        .mapToLong(ResourceUsage::cpuNanos)
+        .sum();
   }
 
   private static boolean isCompiler(Path thread) {
     return lines(thread.resolve("comm")).stream().anyMatch(name -> name.matches("C[12] Comp.*"));
   }
 
-  private static long contextSwitches(long pid) {
-    return sumOfThreads(pid, ResourceUsage::contextSwitches);
+  /** How often each thread of the processes has been given a processor. */
+  public static Map<Path, Long> threadSwitches(Collection<Long> pids) {
+    var switches = new HashMap<Path, Long>();
+    for (var pid : pids) {
+      for (var thread : threads(pid)) {
+        for (var line : lines(thread.resolve("schedstat"))) {
+          switches.put(thread, Long.valueOf(line.split(" ")[2]));
+        }
+      }
+    }
+    return switches;
   }
 
-  private static long contextSwitches(Path thread) {
-    return lines(thread.resolve("status")).stream()
-        .filter(line -> line.contains("voluntary_ctxt_switches:"))
-        .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(':') + 1).trim()))
+  /** The system calls of the families read and write, which includes Java's TCP sockets. */
+  public static long readsAndWrites(Collection<Long> pids) {
+    return pids.stream()
+        .flatMap(pid -> lines(Path.of("/proc/" + pid + "/io")).stream())
+        .filter(line -> line.startsWith("sysc"))
+        .mapToLong(line -> Long.parseLong(line.split(" ")[1]))
         .sum();
   }
 
-  private static long sumOfThreads(long pid, ToLongFunction<Path> value) {
+  private static List<Path> threads(long pid) {
     try (var threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
-      return threads.mapToLong(value).sum();
+      return threads.toList();
     } catch (NoSuchFileException ended) {
-      return 0; // PostgreSQL's workers come and go.
+      return List.of(); // PostgreSQL's workers come and go.
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,2 +1,2 @@
-/** The load, which runs in the process of the leader, and the measurements of it. */
+/** The cases, the load generator that all systems share, and the use of resources. */
 package io.pekkoraft.bench.load;

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 /**
  * The options with which a peer is started. All peers of a group run on the loopback interface.
  *
- * @param number the number of this peer, from 1
+ * @param number the number of this peer, from 1. The client has the number after the last peer
  * @param peers the number of peers in the group
  * @param firstPort the first port of peer 1; each peer has {@link #PORTS} ports
  * @param directory the peer's own directory, where its log is
@@ -27,6 +27,11 @@ public record PeerOptions(
 
   public int port() {
     return port(number);
+  }
+
+  /** Whether this process has no peer, and only sends requests. */
+  public boolean isClient() {
+    return number > peers;
   }
 
   /** The numbers of all peers. */

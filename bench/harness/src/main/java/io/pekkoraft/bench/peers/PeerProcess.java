@@ -1,6 +1,7 @@
 package io.pekkoraft.bench.peers;
 
 import io.pekkoraft.bench.load.ClosedLoop;
+import io.pekkoraft.bench.load.Requests;
 import io.pekkoraft.bench.load.SingleRequests;
 import io.pekkoraft.bench.load.Workload;
 import java.io.BufferedReader;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
@@ -23,7 +25,18 @@ import java.util.concurrent.LinkedBlockingQueue;
  * <p>Arguments: the class of the {@link RaftPeer}, and those of {@link PeerOptions}.
  */
 public final class PeerProcess {
+  /** Starts each result, because the JVM may write its own messages to the standard output. */
+  public static final String RESULT = "result ";
+
+  /** How long to wait for the reply to a command after a failover before the next one is sent. */
+  private static final Duration COMMIT_LIMIT = Duration.ofMillis(300);
+
   private final RaftPeer peer;
+
+  // The commands from "open" to "close" use these fields.
+  private Workload workload;
+  private Requests requests;
+  private long appliedBefore;
 
   private PeerProcess(RaftPeer peer) {
     this.peer = peer;
@@ -40,7 +53,7 @@ public final class PeerProcess {
       Files.createDirectories(options.directory());
       endWithInput(peer, commands);
       peer.start(options);
-      replies.println("started " + peer.serverPid() + " " + peer.recoveryNanos());
+      replies.println(RESULT + peer.serverPid());
       new PeerProcess(peer).serve(commands, replies);
     } catch (Throwable failure) {
       failure.printStackTrace();
@@ -69,26 +82,52 @@ public final class PeerProcess {
 
   private void serve(BlockingQueue<String> commands, PrintStream replies) throws Exception {
     while (true) {
-      replies.println(execute(List.of(commands.take().split(" "))));
+      replies.println(RESULT + execute(List.of(commands.take().split(" "))));
     }
   }
 
   private Object execute(List<String> words) throws Exception {
     return switch (words.get(0)) {
-      case "is-leader" -> peer.isLeader();
-      case "load" ->
-          ClosedLoop.run(
-              peer,
-              Workload.parse(words.get(1)),
-              millis(words.get(2)),
-              millis(words.get(3)),
-              Arrays.stream(words.get(4).split(",")).map(Long::valueOf).toList());
-      case "fill" ->
-          ClosedLoop.fill(peer, Integer.parseInt(words.get(1)), Integer.parseInt(words.get(2)));
-      case "next-commit" -> SingleRequests.nextCommit(peer, Integer.parseInt(words.get(1)));
-      case "count-reads" -> SingleRequests.countReads(peer, millis(words.get(1)));
+      case "leads" -> peer.leads(Workload.parse(words.get(1)));
+      case "open" -> open(Workload.parse(words.get(1)));
+      case "load" -> load(millis(words.get(1)), millis(words.get(2)));
+      case "count" -> SingleRequests.count(requests.sender(), millis(words.get(1)));
+      case "close" -> close();
+      case "next-commit" -> nextCommit(Workload.parse(words.get(1)));
+      case "allocated" -> JvmCounts.allocatedBytes();
+      case "compiled" -> JvmCounts.classesAndCompilations();
       default -> throw new IllegalArgumentException("Unknown command: " + words);
     };
+  }
+
+  private long open(Workload opened) throws Exception {
+    workload = opened;
+    requests = peer.open(opened);
+    appliedBefore = requests.applied().call();
+    return appliedBefore;
+  }
+
+  private Object load(Duration settle, Duration window) throws Exception {
+    var isRead = workload.operation() == Workload.Operation.READ;
+    var readResult = isRead ? OptionalLong.of(appliedBefore) : OptionalLong.empty();
+    return new ClosedLoop(requests.sender(), workload.inFlight(), readResult)
+        .run(settle, () -> Thread.sleep(window));
+  }
+
+  /** Returns the number of commands that have been applied since {@link #open}. */
+  private long close() throws Exception {
+    var applied = requests.applied().call() - appliedBefore;
+    requests.release().close();
+    return applied;
+  }
+
+  /** Returns when this peer leads and has committed a command. */
+  private boolean nextCommit(Workload writes) throws Exception {
+    while (!peer.leads(writes)
+        || !SingleRequests.succeeds(peer.open(writes).sender(), COMMIT_LIMIT)) {
+      Thread.sleep(1);
+    }
+    return true;
   }
 
   private static Duration millis(String text) {

@@ -1,12 +1,11 @@
 package io.pekkoraft.bench.results;
 
-import io.pekkoraft.bench.load.Workload;
-import io.pekkoraft.bench.results.Summary.Spread;
+import io.pekkoraft.bench.results.Summary.Series;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** A table for each metric: a row for each workload and a column for each system. */
 public final class MarkdownTables {
@@ -19,6 +18,7 @@ public final class MarkdownTables {
   /** All tables, each with a heading. */
   public String all() {
     return Arrays.stream(Metric.values())
+        .filter(metric -> !metric.isFault() && metric != Metric.ACKNOWLEDGED)
         .filter(metric -> !summary.workloads(metric).isEmpty())
         .map(metric -> "## " + metric.title() + "\n\n" + table(metric))
         .collect(Collectors.joining("\n"));
@@ -26,46 +26,50 @@ public final class MarkdownTables {
 
   /** Each cell has the median, and the lowest and the highest value if there are several. */
   public String table(Metric metric) {
-    var systems = summary.systems();
     var compares = metric.isComparable() && !summary.others().isEmpty();
-    var comparison = summary.subject() + " to the best other";
-    var header = Stream.concat(Stream.of(""), systems.stream()).collect(Collectors.toList());
+    var titles = new ArrayList<>(List.of("case"));
+    titles.addAll(summary.systems());
     if (compares) {
-      header.add(comparison);
+      titles.add("ratio to the best other");
     }
-    var table = new StringBuilder(row(header)).append("|---".repeat(header.size())).append("|\n");
+    var table = new StringBuilder(header(titles));
     for (var workload : summary.workloads(metric)) {
-      var cells =
-          systems.stream()
-              .map(system -> cell(system, workload, metric))
-              .collect(Collectors.toList());
-      cells.add(0, workload.title());
+      var cells = new ArrayList<>(List.of(workload.toString()));
+      summary.systems().forEach(system -> cells.add(cell(new Series(system, workload), metric)));
       if (compares) {
-        cells.add(
-            summary
-                .ratio(workload, metric)
-                .map(ratio -> String.format(Locale.ROOT, "%.2f", ratio))
-                .orElse(""));
+        var own = new Series(summary.subject(), workload);
+        cells.add(summary.best(workload, metric).map(best -> ratio(own, best, metric)).orElse(""));
       }
       table.append(row(cells));
     }
     return table.toString();
   }
 
-  private String cell(String system, Workload workload, Metric metric) {
-    return summary.spread(system, workload, metric).map(spread -> text(spread, metric)).orElse("");
+  private String cell(Series series, Metric metric) {
+    return summary
+        .spread(series, metric)
+        .map(spread -> spread.format(metric::format) + mark(series))
+        .orElse("");
   }
 
-  private static String text(Spread spread, Metric metric) {
-    var median = metric.format(spread.median());
-    return spread.lowest() == spread.highest()
-        ? median
-        : String.format(
-            "%s (%s to %s)",
-            median, metric.format(spread.lowest()), metric.format(spread.highest()));
+  /** Empty unless both series were measured. */
+  String ratio(Series dividend, Series divisor, Metric metric) {
+    return summary
+        .ratio(dividend, divisor, metric)
+        .map(spread -> spread.format(ratio -> String.format(Locale.ROOT, "%.2f", ratio)))
+        .map(text -> text + mark(dividend, divisor))
+        .orElse("");
   }
 
-  private static String row(List<String> cells) {
+  private String mark(Series... series) {
+    return Arrays.stream(series).anyMatch(summary::hasFaults) ? " INVALID" : "";
+  }
+
+  static String header(List<String> titles) {
+    return row(titles) + "|---".repeat(titles.size()) + "|\n";
+  }
+
+  static String row(List<String> cells) {
     return "| " + String.join(" | ", cells) + " |\n";
   }
 }

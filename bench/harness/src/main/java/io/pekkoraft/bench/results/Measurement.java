@@ -2,6 +2,7 @@ package io.pekkoraft.bench.results;
 
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -16,6 +17,18 @@ public record Measurement(Map<Metric, Double> values) {
     all.putAll(values);
     all.put(metric, value);
     return new Measurement(all);
+  }
+
+  public double get(Metric metric) {
+    return values.getOrDefault(metric, Double.NaN);
+  }
+
+  /** The reasons why this run is invalid, if any. */
+  public List<String> faults() {
+    return Arrays.stream(Metric.values())
+        .filter(metric -> metric.isFault() && get(metric) > 0)
+        .map(metric -> metric.title() + ": " + metric.format(get(metric)))
+        .toList();
   }
 
   /** Reads the result of {@link #toString}. */

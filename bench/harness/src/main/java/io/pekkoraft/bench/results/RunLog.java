@@ -23,21 +23,15 @@ public final class RunLog {
   public RunLog(Path directory) throws IOException {
     file = directory.resolve("runs.csv");
     append(
-        Stream.of("round", "system", "operation", "in_flight", "payload_bytes"),
+        Stream.of("round", "system", "case"),
         Arrays.stream(Metric.values()).map(metric -> metric.name().toLowerCase(Locale.ROOT)));
   }
 
   public void add(Run run) throws IOException {
     runs.add(run);
-    var workload = run.workload();
     var values = run.measurement().values();
     append(
-        Stream.of(
-            run.round(),
-            run.system(),
-            workload.operation(),
-            workload.inFlight(),
-            workload.payloadBytes()),
+        Stream.of(run.round(), run.system(), run.workload()),
         Arrays.stream(Metric.values())
             .map(metric -> values.containsKey(metric) ? values.get(metric) : ""));
   }

@@ -1,2 +1,2 @@
-/** The measured values and how they are written: CSV, Markdown tables and SVG plots. */
+/** The measured values and how they are written: CSV, Markdown tables and plots. */
 package io.pekkoraft.bench.results;

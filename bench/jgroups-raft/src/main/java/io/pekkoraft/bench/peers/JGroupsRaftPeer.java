@@ -1,9 +1,11 @@
 package io.pekkoraft.bench.peers;
 
+import io.pekkoraft.bench.load.Requests;
+import io.pekkoraft.bench.load.Requests.Callback;
+import io.pekkoraft.bench.load.Workload;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.jgroups.JChannel;
 import org.jgroups.raft.Options;
@@ -18,30 +20,29 @@ public final class JGroupsRaftPeer implements RaftPeer {
   private static final Options IGNORE_RESULT = Options.create(true);
   private static final byte[] QUERY = new byte[1];
 
+  private final Counter counter = new Counter();
   private RaftHandle raft;
 
-  /** Keeps the last command. */
-  private static final class LastCommand implements StateMachine {
-    private volatile byte[] last = new byte[0];
+  /** Counts the commands. */
+  private static final class Counter implements StateMachine {
+    private volatile long count;
 
     @Override
     public byte[] apply(byte[] data, int offset, int length, boolean serializeResponse) {
-      last = Arrays.copyOfRange(data, offset, offset + length);
+      if (length > QUERY.length) {
+        count++;
+      }
       return null;
     }
 
     @Override
     public void readContentFrom(DataInput in) throws IOException {
-      var bytes = new byte[in.readInt()];
-      in.readFully(bytes);
-      last = bytes;
+      count = in.readLong();
     }
 
     @Override
     public void writeContentTo(DataOutput out) throws IOException {
-      var bytes = last;
-      out.writeInt(bytes.length);
-      out.write(bytes);
+      out.writeLong(count);
     }
   }
 
@@ -65,7 +66,7 @@ public final class JGroupsRaftPeer implements RaftPeer {
         .ifPresent(timeout -> System.setProperty("bench.suspect", "" + timeout.toMillis()));
     var stack = JGroupsRaftPeer.class.getResourceAsStream("/jgroups-raft.xml");
     var channel = new JChannel(stack).name(name);
-    raft = new RaftHandle(channel, new LastCommand());
+    raft = new RaftHandle(channel, counter);
     channel.connect("bench");
   }
 
@@ -74,19 +75,20 @@ public final class JGroupsRaftPeer implements RaftPeer {
   }
 
   @Override
-  public boolean isLeader() {
+  public boolean leads(Workload workload) {
     return raft.isLeader();
   }
 
   @Override
-  public void propose(byte[] command, Callback callback) throws Exception {
-    raft.setAsync(command, 0, command.length, IGNORE_RESULT)
-        .whenComplete((result, failure) -> callback.completed(failure));
+  public Requests open(Workload workload) {
+    return Requests.ofBytes(workload, this::propose, this::read, () -> counter.count);
   }
 
-  @Override
-  public void read(Callback callback) throws Exception {
-    raft.getAsync(QUERY, 0, QUERY.length, Options.DEFAULT_OPTIONS)
-        .whenComplete((result, failure) -> callback.completed(failure));
+  private void propose(byte[] command, Callback callback) throws Exception {
+    raft.setAsync(command, 0, command.length, IGNORE_RESULT).whenComplete(callback);
+  }
+
+  private void read(Callback callback) throws Exception {
+    raft.getAsync(QUERY, 0, QUERY.length, Options.DEFAULT_OPTIONS).whenComplete(callback);
   }
 }

@@ -1,18 +1,25 @@
 package io.pekkoraft.bench.peers;
 
+import io.microraft.Ordered;
 import io.microraft.QueryPolicy;
 import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.statemachine.StateMachine;
-import io.microraft.store.sqlite.RaftSqliteStore;
+import io.pekkoraft.bench.load.JacksonCommands;
+import io.pekkoraft.bench.load.Requests;
+import io.pekkoraft.bench.load.Requests.Callback;
+import io.pekkoraft.bench.load.Workload;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** MicroRaft with its SQLite store, and with the transport of this benchmark. */
+/** MicroRaft with the transport and the store of this benchmark. */
 public final class MicroRaftPeer implements RaftPeer {
   private static final Object GROUP = "bench";
   private static final byte[] QUERY = new byte[1];
@@ -20,27 +27,34 @@ public final class MicroRaftPeer implements RaftPeer {
   private Endpoint self;
   private RaftNode node;
 
-  /** Keeps the last command. */
-  private static final class LastCommand implements StateMachine {
-    private volatile Object last;
+  /** Counts the commands. */
+  private static final class Counter implements StateMachine {
+    private long count;
 
     @Override
     public Object runOperation(long commitIndex, Object operation) {
-      last = operation;
-      return null;
+      if (operation instanceof byte[] command && command.length > QUERY.length) {
+        if (command[0] != 0) {
+          JacksonCommands.read(command);
+        }
+        count++;
+      }
+      return count;
     }
 
     @Override
     public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {
-      chunks.accept(new byte[Long.BYTES]);
+      chunks.accept(ByteBuffer.allocate(Long.BYTES).putLong(count).array());
     }
 
     @Override
-    public void installSnapshot(long commitIndex, List<Object> chunks) {}
+    public void installSnapshot(long commitIndex, List<Object> chunks) {
+      count = ByteBuffer.wrap((byte[]) chunks.getFirst()).getLong();
+    }
 
     @Override
     public Object getNewTermOperation() {
-      return new byte[1];
+      return QUERY;
     }
   }
 
@@ -48,7 +62,6 @@ public final class MicroRaftPeer implements RaftPeer {
   public void start(PeerOptions options) throws IOException {
     self = Endpoint.of(options.number());
     var transport = new TcpTransport(options, new MessageFormat(GROUP));
-    var database = options.directory().resolve("raft.db").toFile();
     node =
         RaftNode.newBuilder()
             .setGroupId(GROUP)
@@ -58,8 +71,8 @@ public final class MicroRaftPeer implements RaftPeer {
                     .map(peer -> (RaftEndpoint) Endpoint.of(peer))
                     .collect(Collectors.toList()))
             .setTransport(transport)
-            .setStateMachine(new LastCommand())
-            .setStore(RaftSqliteStore.create(database, RecordFormat.MODEL, new RecordFormat()))
+            .setStateMachine(new Counter())
+            .setStore(new FileStore(options.directory().resolve("log")))
             .setModelFactory(RecordFormat.MODEL)
             .setConfig(config(options))
             .build();
@@ -81,18 +94,30 @@ public final class MicroRaftPeer implements RaftPeer {
   }
 
   @Override
-  public boolean isLeader() {
+  public boolean leads(Workload workload) {
     return self.equals(node.getTerm().getLeaderEndpoint());
   }
 
   @Override
-  public void propose(byte[] command, Callback callback) {
-    node.replicate(command).whenComplete((result, failure) -> callback.completed(failure));
+  public Requests open(Workload workload) {
+    return Requests.ofBytes(
+        workload,
+        this::propose,
+        this::read,
+        () -> (Long) query().get(1, TimeUnit.MINUTES).getResult());
   }
 
-  @Override
-  public void read(Callback callback) {
-    node.query(QUERY, QueryPolicy.LINEARIZABLE, Optional.empty(), Optional.empty())
-        .whenComplete((result, failure) -> callback.completed(failure));
+  private void propose(byte[] command, Callback callback) {
+    node.replicate(command).whenComplete(callback);
+  }
+
+  private void read(Callback callback) {
+    query()
+        .whenComplete((reply, failure) ->
+            callback.accept(failure == null ? reply.getResult() : null, failure));
+  }
+
+  private CompletableFuture<Ordered<Object>> query() {
+    return node.query(QUERY, QueryPolicy.LINEARIZABLE, Optional.empty(), Optional.empty());
   }
 }

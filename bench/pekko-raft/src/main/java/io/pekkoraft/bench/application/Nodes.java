@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.bench.application.Node.Action;
 import io.pekkoraft.bench.application.Node.Outcome;
 import io.pekkoraft.bench.application.Node.Request;
+import io.pekkoraft.bench.cluster.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.pekkoraft.bench.application;
 
+import io.pekkoraft.bench.cluster.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

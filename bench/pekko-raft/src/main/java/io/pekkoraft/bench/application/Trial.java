@@ -6,6 +6,8 @@ import io.pekkoraft.bench.application.Node.Action;
 import io.pekkoraft.bench.application.Node.Outcome;
 import io.pekkoraft.bench.application.Node.Request;
 import io.pekkoraft.bench.application.Node.Sent;
+import io.pekkoraft.bench.cluster.Preload;
+import io.pekkoraft.bench.cluster.Shell;
 import io.pekkoraft.bench.load.ResourceUsage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,11 +44,6 @@ final class Trial implements AutoCloseable {
   private long taggedEvents;
   private Duration timeUnderLoad = Duration.ZERO;
 
-  /** Empty unless the processes are stopped. */
-  private volatile List<Long> paused = List.of();
-
-  private long pausedAtNanos;
-
   /**
    * @param number from 0; each system that runs at the same time has its own
    * @param parent the directory in which the data directory is created
@@ -55,7 +52,7 @@ final class Trial implements AutoCloseable {
     this.setup = setup;
     this.ports = FIRST_PORTS + number;
     this.data = Files.createTempDirectory(parent, "pekko-raft-bench").toAbsolutePath();
-    this.preload = new Preload(data);
+    this.preload = new Preload(data, /* counts= */ false);
     this.nodes = new Nodes(nodeCount, logs.resolve(number + "-" + setup.backend()));
     this.postgres = new Postgres(data, 10 * ports + 5, preload.launcher());
     Runtime.getRuntime().addShutdownHook(closeAtExit);
@@ -90,33 +87,12 @@ final class Trial implements AutoCloseable {
 
   /** Stops the processes, so that they cost the other systems nothing. */
   void pause() throws IOException, InterruptedException {
-    paused = pids();
-    Shell.signal("STOP", paused);
-    // If a thread read a clock after the recorded time, that clock would later go back.
-    for (var pid : paused) {
-      while (!isStoppedOrGone(pid)) {
-        TimeUnit.MILLISECONDS.sleep(1);
-      }
-    }
-    TimeUnit.MILLISECONDS.sleep(2);
-    pausedAtNanos = System.nanoTime();
-  }
-
-  private static boolean isStoppedOrGone(long pid) {
-    try {
-      return Files.readString(Path.of("/proc/" + pid + "/stat")).matches("(?s).*\\) [TZ] .*");
-    } catch (IOException gone) {
-      return true;
-    }
+    preload.pause(pids());
   }
 
   /** Lets the processes continue at the time at which they were stopped. */
-  synchronized void resume() throws IOException {
-    if (!paused.isEmpty()) {
-      preload.hidePause(System.nanoTime() - pausedAtNanos);
-      Shell.signal("CONT", paused);
-      paused = List.of();
-    }
+  void resume() throws IOException {
+    preload.resume();
   }
 
   void addStandby() throws IOException {

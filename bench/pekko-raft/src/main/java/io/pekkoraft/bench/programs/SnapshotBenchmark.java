@@ -4,10 +4,8 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.bench.load.ClosedLoop;
-import io.pekkoraft.bench.load.Workload;
-import io.pekkoraft.bench.load.Workload.Operation;
+import io.pekkoraft.bench.load.Requests.Sender;
 import io.pekkoraft.bench.peers.CommandCounter;
-import io.pekkoraft.bench.peers.PekkoRaftOneJvmPeer;
 import io.pekkoraft.bench.results.Metric;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.DataInputStream;
@@ -19,8 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -53,24 +51,23 @@ public final class SnapshotBenchmark {
     try {
       var peers = PeerId.setOf("p1", "p2", "p3");
       var group = RaftGroup.spawn(system, "bench", peers, () -> new PaddedCounter(mebibytes));
-      measure(
-          group.withDirectCallbacks(), Workload.of(Operation.WRITE, 256).withInFlight(inFlight));
+      measure(group.withDirectCallbacks(), inFlight);
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
     }
   }
 
-  private static void measure(RaftGroup group, Workload writes) throws Exception {
+  private static void measure(RaftGroup group, int inFlight) throws Exception {
     ClosedLoop.Period fiveSeconds = () -> TimeUnit.SECONDS.sleep(5);
-    p99Millis("warm-up", group, writes, fiveSeconds);
+    p99Millis("warm-up", group, inFlight, fiveSeconds);
     var leader = group.admin().leader().toCompletableFuture().join().orElseThrow().id();
     ClosedLoop.Period snapshot =
         () -> group.admin().takeSnapshot(leader, TIMEOUT).toCompletableFuture().join();
     var ratios = new ArrayList<Double>();
     for (var repeat = 0; repeat < REPEATS; repeat++) {
-      var without = p99Millis("without a snapshot", group, writes, fiveSeconds);
-      ratios.add(p99Millis("with a snapshot", group, writes, snapshot) / without);
+      var without = p99Millis("without a snapshot", group, inFlight, fiveSeconds);
+      ratios.add(p99Millis("with a snapshot", group, inFlight, snapshot) / without);
     }
     ratios.sort(null);
     System.out.printf(
@@ -79,10 +76,12 @@ public final class SnapshotBenchmark {
   }
 
   private static double p99Millis(
-      String label, RaftGroup group, Workload writes, ClosedLoop.Period period) throws Exception {
+      String label, RaftGroup group, int inFlight, ClosedLoop.Period period) throws Exception {
+    Sender sender =
+        callback -> group.propose(new CommandCounter.Add(new byte[256])).whenComplete(callback);
     var values =
-        ClosedLoop.run(
-                new PekkoRaftOneJvmPeer(group), writes, Duration.ofMillis(200), period, List.of())
+        new ClosedLoop(sender, inFlight, OptionalLong.empty())
+            .run(Duration.ofMillis(200), period)
             .values();
     System.out.printf(
         "%-18s %,8.0f writes/s; p50 %.2f ms, p99 %.2f ms%n",

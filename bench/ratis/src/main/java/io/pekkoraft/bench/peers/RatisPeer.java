@@ -1,5 +1,8 @@
 package io.pekkoraft.bench.peers;
 
+import io.pekkoraft.bench.load.Requests;
+import io.pekkoraft.bench.load.Requests.Callback;
+import io.pekkoraft.bench.load.Workload;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,26 +23,26 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.TimeDuration;
 
 /** Apache Ratis over gRPC with its defaults, except that reads are linearizable. */
 public final class RatisPeer implements RaftPeer {
+  private final Counter counter = new Counter();
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private RaftServer server;
   private RaftGroup group;
   private RaftPeerId self;
 
-  /** Keeps the last command. */
-  private static final class LastCommand extends BaseStateMachine {
-    private volatile ByteString last;
+  /** Counts the commands. */
+  private static final class Counter extends BaseStateMachine {
+    private volatile long count;
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
       var entry = transaction.getLogEntry();
-      last = entry.getStateMachineLogEntry().getLogData();
+      count++;
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
       return CompletableFuture.completedFuture(Message.EMPTY);
     }
@@ -78,7 +81,7 @@ public final class RatisPeer implements RaftPeer {
             .setServerId(self)
             .setGroup(group)
             .setProperties(properties)
-            .setStateMachine(new LastCommand())
+            .setStateMachine(counter)
             .build();
     server.start();
   }
@@ -92,7 +95,7 @@ public final class RatisPeer implements RaftPeer {
   }
 
   @Override
-  public boolean isLeader() {
+  public boolean leads(Workload workload) {
     try {
       return server.getDivision(group.getGroupId()).getInfo().isLeaderReady();
     } catch (IOException e) {
@@ -101,15 +104,18 @@ public final class RatisPeer implements RaftPeer {
   }
 
   @Override
-  public void propose(byte[] command, Callback callback) throws IOException {
+  public Requests open(Workload workload) {
+    return Requests.ofBytes(workload, this::propose, this::read, () -> counter.count);
+  }
+
+  private void propose(byte[] command, Callback callback) throws IOException {
     submit(
         Message.valueOf(UnsafeByteOperations.unsafeWrap(command)),
         RaftClientRequest.writeRequestType(),
         callback);
   }
 
-  @Override
-  public void read(Callback callback) throws IOException {
+  private void read(Callback callback) throws IOException {
     submit(Message.EMPTY, RaftClientRequest.readRequestType(), callback);
   }
 

@@ -10,22 +10,26 @@ import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import io.pekkoraft.bench.load.Requests;
+import io.pekkoraft.bench.load.Requests.Callback;
+import io.pekkoraft.bench.load.Workload;
 import java.nio.ByteBuffer;
 
 /** SOFAJRaft with its defaults: a log in RocksDB that is synced, and reads by ReadIndex. */
 public final class SofaJRaftPeer implements RaftPeer {
   private static final byte[] NO_CONTEXT = new byte[0];
 
+  private final Counter counter = new Counter();
   private Node node;
 
-  /** Keeps the last command. */
-  private static final class LastCommand extends StateMachineAdapter {
-    private volatile ByteBuffer last;
+  /** Counts the commands. */
+  private static final class Counter extends StateMachineAdapter {
+    private volatile long count;
 
     @Override
     public void onApply(Iterator entries) {
       for (; entries.hasNext(); entries.next()) {
-        last = entries.getData();
+        count++;
         if (entries.done() != null) {
           entries.done().run(Status.OK());
         }
@@ -41,7 +45,7 @@ public final class SofaJRaftPeer implements RaftPeer {
     settings.setInitialConf(peers);
     settings.setLogUri(options.directory().resolve("log").toString());
     settings.setRaftMetaUri(options.directory().resolve("meta").toString());
-    settings.setFsm(new LastCommand());
+    settings.setFsm(counter);
     options
         .electionTimeout()
         .ifPresent(timeout -> settings.setElectionTimeoutMs((int) timeout.toMillis()));
@@ -53,17 +57,20 @@ public final class SofaJRaftPeer implements RaftPeer {
   }
 
   @Override
-  public boolean isLeader() {
+  public boolean leads(Workload workload) {
     return node.isLeader(false);
   }
 
   @Override
-  public void propose(byte[] command, Callback callback) {
+  public Requests open(Workload workload) {
+    return Requests.ofBytes(workload, this::propose, this::read, () -> counter.count);
+  }
+
+  private void propose(byte[] command, Callback callback) {
     node.apply(new Task(ByteBuffer.wrap(command), status -> callback.completed(failure(status))));
   }
 
-  @Override
-  public void read(Callback callback) {
+  private void read(Callback callback) {
     node.readIndex(
         NO_CONTEXT,
         new ReadIndexClosure() {

@@ -1,1 +1,0 @@
-../../../../../../samples/src/main/java/metadata/MetadataServer.java
