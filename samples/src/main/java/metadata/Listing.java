@@ -14,6 +14,7 @@ import metadata.Protocol.Event;
 import metadata.Protocol.Mark;
 import metadata.Protocol.Page;
 import metadata.Protocol.Range;
+import metadata.Protocol.Written;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -49,7 +50,9 @@ public record Listing(SortedMap<String, Entry> entries, LogIndex revision) {
             .mapConcat(Notification::values)
             .collectType(Changed.class)
             .runForeach(
-                change -> entries.compute(change.key(), (_, _) -> change.entry().orElse(null)),
+                change ->
+                    entries.compute(
+                        change.key(), (_, _) -> change instanceof Written it ? it.entry() : null),
                 system));
     return new Listing(entries, mark);
   }

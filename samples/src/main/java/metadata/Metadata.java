@@ -20,6 +20,7 @@ import java.util.Optional;
 import metadata.Protocol.Changed;
 import metadata.Protocol.Compare;
 import metadata.Protocol.Delete;
+import metadata.Protocol.Deleted;
 import metadata.Protocol.Entry;
 import metadata.Protocol.Get;
 import metadata.Protocol.Grant;
@@ -34,6 +35,7 @@ import metadata.Protocol.Renew;
 import metadata.Protocol.Revoke;
 import metadata.Protocol.Status;
 import metadata.Protocol.Transaction;
+import metadata.Protocol.Written;
 import org.rocksdb.RocksDBException;
 
 /** The state machine of the service. {@link Protocol} describes its commands and queries. */
@@ -48,6 +50,12 @@ public final class Metadata extends DiskStateMachine {
   /** Clients keep revisions and lease ids, so a group that is created again must not reuse them. */
   @Override
   public boolean issuesFencingTokens() {
+    return true;
+  }
+
+  /** The handlers share no mutable object, so writes can continue while a query reads the disk. */
+  @Override
+  public boolean allowsConcurrentQueries() {
     return true;
   }
 
@@ -92,12 +100,12 @@ public final class Metadata extends DiskStateMachine {
           if (lease != NO_LEASE && tables.keysOf(lease).size() > MAX_KEYS) {
             return Effect().reply(new Outcome(Status.LEASE_FULL, revision));
           }
-          changes.add(new Changed(key, Optional.of(entry)));
+          changes.add(new Written(entry));
         }
         case Delete(String key) -> {
           if (tables.entry(key).isPresent()) {
             tables = tables.without(key);
-            changes.add(new Changed(key, Optional.empty()));
+            changes.add(new Deleted(key));
           }
         }
       }
@@ -132,7 +140,7 @@ public final class Metadata extends DiskStateMachine {
     List<Changed> changes = new ArrayList<>();
     for (String key : tables.keysOf(revoke.lease())) {
       tables = tables.without(key);
-      changes.add(new Changed(key, Optional.empty()));
+      changes.add(new Deleted(key));
     }
     return persist(tables.withoutLease(revoke.lease()), changes)
         .thenCancelTimer(timer(revoke.lease()))
@@ -154,7 +162,7 @@ public final class Metadata extends DiskStateMachine {
     return effect;
   }
 
-  /** A page is small, because commands wait while a query runs. */
+  /** A page is small, because other queries wait while a query runs. */
   private static Page page(DiskMap map, Range range) {
     Iterator<Entry> rest = new Tables(map).entries(range.prefix(), range.from()).iterator();
     List<Entry> entries = new ArrayList<>();

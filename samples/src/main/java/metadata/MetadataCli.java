@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import metadata.Protocol.Changed;
 import metadata.Protocol.Compare;
+import metadata.Protocol.Deleted;
 import metadata.Protocol.Entry;
 import metadata.Protocol.Get;
 import metadata.Protocol.Grant;
@@ -19,6 +20,7 @@ import metadata.Protocol.Put;
 import metadata.Protocol.Renew;
 import metadata.Protocol.Status;
 import metadata.Protocol.Transaction;
+import metadata.Protocol.Written;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -114,9 +116,10 @@ public final class MetadataCli {
   }
 
   private void print(Changed change) {
-    change
-        .entry()
-        .ifPresentOrElse(this::print, () -> System.out.println(change.key() + " was deleted"));
+    switch (change) {
+      case Written(Entry entry) -> print(entry);
+      case Deleted(String key) -> System.out.println(key + " was deleted");
+    }
   }
 
   private void print(Entry entry) {

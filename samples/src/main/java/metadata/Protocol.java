@@ -112,7 +112,9 @@ public final class Protocol {
     }
   }
 
-  /** Reads the first page of the keys that start with {@code prefix} and are at least {@code from}. */
+  /**
+   * Reads the first page of the keys that start with {@code prefix} and are at least {@code from}.
+   */
   public record Range(String prefix, String from) implements Query<Page>, CborSerializable {
     public Range {
       checkKey(prefix);
@@ -125,8 +127,22 @@ public final class Protocol {
 
   public sealed interface Event extends CborSerializable {}
 
-  /** The new entry of a key, which is empty after a deletion. */
-  public record Changed(String key, Optional<Entry> entry) implements Event {}
+  /**
+   * A change of one key. The records have no {@code Optional} field, so the library knows that
+   * serialization keeps them intact, and each server saves reading them back.
+   */
+  public sealed interface Changed extends Event {
+    String key();
+  }
+
+  public record Written(Entry entry) implements Changed {
+    @Override
+    public String key() {
+      return entry.key();
+    }
+  }
+
+  public record Deleted(String key) implements Changed {}
 
   /** Tells a watcher that it has received all changes before a {@link Mark}. */
   public record Marked() implements Event {}

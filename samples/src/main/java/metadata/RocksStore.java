@@ -8,6 +8,7 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.CompressionType;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -21,11 +22,19 @@ public final class RocksStore implements DiskStore {
     RocksDB.loadLibrary();
   }
 
-  // Each change looks up the former value, so a filter saves a disk read for each new key.
   private static final Options OPTIONS =
       new Options()
           .setCreateIfMissing(true)
-          .setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(new BloomFilter()));
+          // Each change looks up the former value. The filters skip the tables that lack its key.
+          .setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(new BloomFilter()))
+          .setMemtableWholeKeyFiltering(true)
+          .setMemtablePrefixBloomSizeRatio(0.02)
+          .setCompressionType(CompressionType.NO_COMPRESSION)
+          // Compactions need not rewrite large values, such as the stored notifications.
+          .setEnableBlobFiles(true)
+          .setMinBlobSize(16 * 1024)
+          .setEnableBlobGarbageCollection(true)
+          .setBlobGarbageCollectionForceThreshold(0.5);
 
   private final RocksDB db;
 

@@ -71,7 +71,10 @@ record Tables(DiskMap map) {
 
   /** Returns the map in which no lease has this key. */
   private DiskMap detached(String key) {
-    long lease = entry(key).map(Entry::lease).orElse(NO_LEASE);
+    long lease =
+        map.get(entryKey(key))
+            .map(row -> ByteBuffer.wrap(row).getLong(Long.BYTES))
+            .orElse(NO_LEASE);
     return lease == NO_LEASE ? map : map.remove(leaseKey('k', lease, key));
   }
 

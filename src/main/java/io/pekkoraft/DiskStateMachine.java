@@ -13,6 +13,9 @@ import org.apache.pekko.serialization.Serialization;
  * these changes to the {@link DiskStore} in one batch, with the index of the last applied entry.
  * After a restart, it opens the store and replays the log from that index. The whole state is
  * streamed only for a backup, or for a peer that cannot catch up from the log.
+ *
+ * <p>A query may wait for the disk, and delays the commands meanwhile. If the handlers share no
+ * object that is not thread-safe, such as a serializer, override {@link #allowsConcurrentQueries}.
  */
 @ApiMayChange
 public abstract class DiskStateMachine extends StateMachine<DiskMap> {

@@ -59,6 +59,7 @@ public class FileStore implements DiskStore {
       @Override
       public void scan(byte[] from, BiPredicate<byte[], byte[]> visitor) {
         for (var entry : entries().tailMap(from).entrySet()) {
+          onScan(entry.getKey());
           if (!visitor.test(entry.getKey().clone(), entry.getValue().clone())) {
             return;
           }
@@ -73,6 +74,8 @@ public class FileStore implements DiskStore {
       }
     };
   }
+
+  protected void onScan(byte[] key) {}
 
   /** Returns what a view shows that was opened on {@code frozen}. */
   protected NavigableMap<byte[], byte[]> visibleIn(NavigableMap<byte[], byte[]> frozen) {

@@ -18,13 +18,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import metadata.Listing;
 import metadata.Metadata;
-import metadata.Protocol.Changed;
 import metadata.Protocol.Compare;
 import metadata.Protocol.Delete;
+import metadata.Protocol.Deleted;
 import metadata.Protocol.Entry;
 import metadata.Protocol.Get;
 import metadata.Protocol.Grant;
@@ -136,7 +135,7 @@ class MetadataTest {
     assertThat(keys("")).containsExactly("a", "b");
 
     var expiry = kit.advance(Duration.ofSeconds(2)).getFirst();
-    assertThat(expiry.published()).containsExactly(new Changed("a", Optional.empty()));
+    assertThat(expiry.published()).containsExactly(new Deleted("a"));
     assertThat(expiry.publishedKeys()).containsExactly("a");
     assertThat(keys("")).containsExactly("b");
     assertThat(kit.run(new Renew(lease)).result()).isFalse();

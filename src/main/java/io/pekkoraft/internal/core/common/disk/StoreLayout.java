@@ -30,6 +30,9 @@ public final class StoreLayout {
   private static final byte[] LAST_MARKER = {(byte) 0xFF};
   private static final int PAGE_BYTES = 1 << 20;
 
+  /** Limits a small page, so that a reader of a few large values does not load many more. */
+  private static final int PAGE_BYTES_PER_ENTRY = 4 << 10;
+
   private StoreLayout() {}
 
   /** What the last complete batch has recorded. */
@@ -127,6 +130,7 @@ public final class StoreLayout {
       throws IOException {
     var page = new ArrayList<Map.Entry<byte[], byte[]>>();
     long[] bytes = {0};
+    long maxBytes = Math.min(PAGE_BYTES, (long) maxCount * PAGE_BYTES_PER_ENTRY);
     view.scan(
         keyOf(from),
         (key, value) -> {
@@ -135,7 +139,7 @@ public final class StoreLayout {
           }
           page.add(Map.entry(Arrays.copyOfRange(key, 1, key.length), value));
           bytes[0] += key.length + value.length;
-          return page.size() < maxCount && bytes[0] < PAGE_BYTES;
+          return page.size() < maxCount && bytes[0] < maxBytes;
         });
     for (int i = 0; i < page.size(); i++) {
       int order =
