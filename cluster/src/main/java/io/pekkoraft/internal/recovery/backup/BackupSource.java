@@ -18,10 +18,7 @@ import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
 import io.pekkoraft.internal.core.group.StateDifferences;
-import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
-import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotForBackup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +66,7 @@ public final class BackupSource implements BackupContent {
   private final BackupNode node;
   private final BooleanSupplier isCancelled;
   private final Instant began;
-  private final List<LocalSnapshots.Taken> snapshots = new ArrayList<>();
+  private final List<SnapshotForBackup> snapshots = new ArrayList<>();
   private final List<RemotePlainGroups.Fetched> fetched = new ArrayList<>();
   private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
 
@@ -237,19 +234,15 @@ public final class BackupSource implements BackupContent {
     CompletionStages.await(requireEqualStates(system, group));
     var barrier = patiently(() -> ConfirmedLeader.of(system, group)).lastIndex();
     var snapshot = patiently(() -> local.take(group, barrier));
-    snapshots.add(snapshot);
-    try {
-      var content = new SnapshotInputStream(snapshot.content());
-      plainFormat = Math.max(plainFormat, SnapshotContent.formatVersionOf(content));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    var content = SnapshotForBackup.of(snapshot.content(), snapshot.meta().length());
+    snapshots.add(content);
+    plainFormat = Math.max(plainFormat, content.formatVersion());
     plainGroups.add(
         new BackupManifest.PlainGroup(
             group,
             snapshot.meta().position().term().value(),
             snapshot.meta().position().index().value(),
-            snapshot.meta().length(),
+            content.length(),
             snapshot.voters().stream().map(PeerId::value).toList(),
             snapshot.isLocal()));
   }
@@ -320,7 +313,7 @@ public final class BackupSource implements BackupContent {
             Optional.empty()));
     contributed.ifPresent(it -> it.addTo(files));
     for (var index = 0; index < snapshots.size(); index++) {
-      var content = snapshots.get(index).content();
+      var content = snapshots.get(index);
       files.addLocal(plainGroups.get(index).file(), offset -> content.read(offset, CHUNK_BYTES));
     }
     fetched.forEach(it -> files.addLocal(it.group().file(), it.file()::read));
@@ -368,6 +361,6 @@ public final class BackupSource implements BackupContent {
     contributed.ifPresent(BackupContributor.Part::close);
     machines.close();
     fetched.forEach(it -> it.file().close());
-    snapshots.forEach(snapshot -> snapshot.content().close());
+    snapshots.forEach(SnapshotForBackup::close);
   }
 }

@@ -13,16 +13,9 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
-import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotForBackup;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.transport.node.TypedService;
-import java.io.BufferedInputStream;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,48 +65,20 @@ public final class MachineSnapshots {
   /**
    * A local copy of a snapshot's content in a temporary file. Closing the copy deletes the file.
    */
-  record Copy(BackupManifest.MachineGroup group, FileChannel file) implements AutoCloseable {
-    void append(Bytes chunk) {
-      try {
-        for (var rest = chunk.buffer(); rest.hasRemaining(); ) {
-          file.write(rest);
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-
+  record Copy(BackupManifest.MachineGroup group, SnapshotForBackup content)
+      implements AutoCloseable {
     int formatVersion() {
-      try {
-        return SnapshotContent.formatVersionOf(
-            new BufferedInputStream(Channels.newInputStream(file.position(0))));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      return content.formatVersion();
     }
 
     /** Returns the chunk that starts at byte {@code offset}, or no bytes at the end of the file. */
     Bytes read(long offset) {
-      var buffer = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, group.bytes() - offset));
-      try {
-        while (buffer.hasRemaining()) {
-          if (file.read(buffer, offset + buffer.position()) < 0) {
-            throw new EOFException("The copy of " + group.name() + " is incomplete.");
-          }
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      return Bytes.wrap(buffer.array());
+      return content.read(offset, CHUNK_BYTES);
     }
 
     @Override
     public void close() {
-      try {
-        file.close();
-      } catch (IOException ignored) {
-        // Ignore the failure, because the temporary file is no longer needed.
-      }
+      content.close();
     }
   }
 

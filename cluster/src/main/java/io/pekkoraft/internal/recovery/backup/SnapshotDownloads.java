@@ -2,17 +2,22 @@ package io.pekkoraft.internal.recovery.backup;
 
 import static io.pekkoraft.internal.recovery.backup.MachineSnapshots.CHUNK_BYTES;
 
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotForBackup;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage.OpenSnapshot;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots.Chunk;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots.Copy;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots.Read;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,16 +68,9 @@ final class SnapshotDownloads {
   /** Starts the download. This method blocks while it creates the file. */
   CompletableFuture<Copy> download(
       Optional<Address> node, Read first, BooleanSupplier isCancelled) {
-    var position = first.snapshot().position();
-    var group =
-        new BackupManifest.MachineGroup(
-            first.group(),
-            position.term().value(),
-            position.index().value(),
-            first.snapshot().length());
-    var copy = new Copy(group, temporaryFile());
+    var copy = new TemporaryFile(temporaryFile(), first.snapshot().length());
     var previous = CompletableFuture.<Void>completedFuture(null);
-    for (var offset = 0L; offset < group.bytes(); offset += CHUNK_BYTES) {
+    for (var offset = 0L; offset < copy.length(); offset += CHUNK_BYTES) {
       var read = new Read(first.group(), first.peer(), first.snapshot(), offset);
       previous =
           previous
@@ -84,13 +82,59 @@ final class SnapshotDownloads {
               })
               .thenAcceptAsync(chunk -> copy.append(chunk.content()), mayBlock);
     }
-    return previous.handle((_, failure) -> {
-      if (failure != null) {
-        copy.close();
-        throw new SnapshotException(ExceptionCauses.reasonOf(failure), failure);
+    return previous.handleAsync(
+        (_, failure) -> {
+          if (failure != null) {
+            copy.close();
+            throw new SnapshotException(ExceptionCauses.reasonOf(failure), failure);
+          }
+          var content = SnapshotForBackup.of(copy, copy.length());
+          var position = first.snapshot().position();
+          return new Copy(
+              new BackupManifest.MachineGroup(
+                  first.group(),
+                  position.term().value(),
+                  position.index().value(),
+                  content.length()),
+              content);
+        },
+        mayBlock);
+  }
+
+  private record TemporaryFile(FileChannel file, long length) implements OpenSnapshot {
+    void append(Bytes chunk) {
+      try {
+        for (var rest = chunk.buffer(); rest.hasRemaining(); ) {
+          file.write(rest);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
-      return copy;
-    });
+    }
+
+    @Override
+    public Bytes read(long offset, int maxBytes) {
+      var buffer = ByteBuffer.allocate(Math.clamp(length - offset, 0, maxBytes));
+      try {
+        while (buffer.hasRemaining()) {
+          if (file.read(buffer, offset + buffer.position()) < 0) {
+            throw new EOFException("The copy of a snapshot is incomplete.");
+          }
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return Bytes.wrap(buffer.array());
+    }
+
+    @Override
+    public void close() {
+      try {
+        file.close();
+      } catch (IOException _) {
+        // Ignore the failure, because the temporary file is no longer needed.
+      }
+    }
   }
 
   /**

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * texts are in modified UTF-8.
  *
  * <pre>
- *   buffer := start:8 ranges count:4 published*
+ *   buffer := start:8 aged:8 ranges count:4 published*
  *   published := index:8 count:4 key* size:4 packed-values (0:1 | 1:1 problem ranges)
  *   ranges := count:4 (first-key last-key index:8)*
  * </pre>
@@ -30,6 +30,7 @@ final class NotificationFormat {
 
   static void write(NotificationBuffer buffer, DataOutputStream out) throws IOException {
     out.writeLong(buffer.start().value());
+    out.writeLong(buffer.aged().value());
     writeRanges(buffer.discarded(), out);
     out.writeInt(buffer.buffered().size());
     for (PublishedValues published : buffer.buffered()) {
@@ -58,12 +59,13 @@ final class NotificationFormat {
 
   static NotificationBuffer read(DataInputStream in) throws IOException {
     LogIndex start = LogIndex.of(in.readLong());
+    LogIndex aged = LogIndex.of(in.readLong());
     List<KeyRange> discarded = readRanges(in);
     var buffered = new ArrayList<PublishedValues>();
     for (int left = in.readInt(); left > 0; left--) {
       buffered.add(readPublished(in));
     }
-    return NotificationBuffer.of(start, discarded, buffered);
+    return NotificationBuffer.of(start, aged, discarded, buffered);
   }
 
   private static PublishedValues readPublished(DataInputStream in) throws IOException {

@@ -8,9 +8,11 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -73,6 +75,26 @@ public final class SnapshotContent {
     writeHeader(new SessionTable().encode(), restored.withDifferences(KnownDifferences.NONE), out);
     in.transferTo(out);
     out.flush();
+  }
+
+  /**
+   * Reads the header, and returns the one that a backup stores instead; see {@link
+   * SnapshotForBackup}. Returns empty for the layouts of earlier releases, which have no published
+   * values.
+   */
+  static Optional<Bytes> readHeaderForBackup(InputStream in) throws IOException {
+    var data = new DataInputStream(in);
+    if (data.read() != VERSION) {
+      return Optional.empty();
+    }
+    readSessions(data);
+    var runtime = RuntimeStateFormat.read(data, VERSION);
+    var header = new ByteArrayOutputStream();
+    writeHeader(
+        new SessionTable().encode(),
+        runtime.withNotifications(NotificationBuffer.startingAfter(runtime.lastPublished())),
+        header);
+    return Optional.of(Bytes.wrap(header.toByteArray()));
   }
 
   private static void writeHeader(Bytes sessions, RuntimeState runtime, OutputStream out)

@@ -39,7 +39,7 @@ final class StoredNotifications {
   record Update(Bytes contents, List<Attachment> chunks) {}
 
   Update update(NotificationBuffer buffer) throws IOException {
-    var head = NotificationBuffer.of(buffer.start(), buffer.discarded(), List.of());
+    var head = NotificationBuffer.of(buffer.start(), buffer.aged(), buffer.discarded(), List.of());
     long stored = chunks.isEmpty() ? 0 : chunks.lastKey();
     var changes = new ArrayList<Attachment>();
     var discarded = chunks.headMap(head.lastPublished().value(), true);
@@ -49,7 +49,8 @@ final class StoredNotifications {
     if (!added.isEmpty()) {
       var bytes = new ByteArrayOutputStream();
       NotificationFormat.write(
-          NotificationBuffer.of(LogIndex.ZERO, List.of(), added), new DataOutputStream(bytes));
+          NotificationBuffer.of(LogIndex.ZERO, LogIndex.ZERO, List.of(), added),
+          new DataOutputStream(bytes));
       byte[] chunk = bytes.toByteArray();
       changes.add(new Attachment(buffer.lastPublished().value(), chunk));
       chunks.put(buffer.lastPublished().value(), ContentSum.crc(chunk));
@@ -86,6 +87,6 @@ final class StoredNotifications {
           NotificationFormat.read(new DataInputStream(new ByteArrayInputStream(chunk))).buffered());
     }
     buffered.removeIf(it -> !it.index().isAfter(head.lastPublished()));
-    return NotificationBuffer.of(head.start(), head.discarded(), buffered);
+    return NotificationBuffer.of(head.start(), head.aged(), head.discarded(), buffered);
   }
 }

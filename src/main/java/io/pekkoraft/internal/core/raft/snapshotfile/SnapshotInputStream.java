@@ -54,6 +54,11 @@ public final class SnapshotInputStream extends InputStream {
     return buffer.size() > 0;
   }
 
+  /** Returns the number of bytes that have been read. */
+  public long position() {
+    return nextOffset - available();
+  }
+
   @Override
   public int available() {
     return buffer.size() - bufferOffset;

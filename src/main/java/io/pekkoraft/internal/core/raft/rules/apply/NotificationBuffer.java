@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues.Loss;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +21,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>The buffer is immutable, and is a part of the {@link RuntimeState}. Snapshots therefore carry
  * it across restarts and to other peers.
  *
+ * <p>A value may describe data that the application has since deleted, so even a buffer that never
+ * fills up discards it after one to two periods of {@link #AGE_PERIOD_MILLIS}.
+ *
  * <p>To decide whether a subscriber has missed a notification, the buffer remembers the keys of the
  * values that it has discarded, as {@link KeyRange}s. For example, a subscriber of {@code /config}
  * at index 40 can continue although the values of {@code /pods} up to index 9000 are gone.
@@ -36,7 +40,11 @@ public final class NotificationBuffer {
   /** Merging is costly, so the ranges are merged only when there are this many. */
   private static final int MAX_RANGES = 4 * KeyRange.MAX_MERGED;
 
+  /** Measured in the group's elapsed time, which stands still while all peers are down. */
+  static final long AGE_PERIOD_MILLIS = Duration.ofDays(7).dividedBy(2).toMillis();
+
   private final LogIndex start;
+  private final LogIndex aged;
   private final Vector<KeyRange> discarded;
   private final LogIndex lastDiscarded;
   private final Vector<PublishedValues> buffered;
@@ -62,12 +70,14 @@ public final class NotificationBuffer {
 
   private NotificationBuffer(
       LogIndex start,
+      LogIndex aged,
       Vector<KeyRange> discarded,
       LogIndex lastDiscarded,
       Vector<PublishedValues> buffered,
       long bytes,
       Optional<Loss> lastLoss) {
     this.start = start;
+    this.aged = aged;
     this.discarded = discarded;
     this.lastDiscarded = lastDiscarded;
     this.buffered = buffered;
@@ -77,14 +87,15 @@ public final class NotificationBuffer {
 
   /** Returns a buffer that knows only the index of the last command that published values. */
   public static NotificationBuffer startingAfter(LogIndex lastPublished) {
-    return of(lastPublished, List.of(), List.of());
+    return of(lastPublished, LogIndex.ZERO, List.of(), List.of());
   }
 
-  /** Recreates a buffer from its {@link #start}, {@link #discarded} and {@link #buffered}. */
+  /** Recreates a buffer from the results of the methods that the parameters are named after. */
   public static NotificationBuffer of(
-      LogIndex start, List<KeyRange> discarded, List<PublishedValues> buffered) {
+      LogIndex start, LogIndex aged, List<KeyRange> discarded, List<PublishedValues> buffered) {
     return new NotificationBuffer(
         start,
+        aged,
         vectorOf(discarded),
         discarded.stream().map(KeyRange::index).reduce(start, LogIndex::max),
         vectorOf(buffered),
@@ -105,6 +116,11 @@ public final class NotificationBuffer {
   /** Returns the index up to which the buffer knows neither the values nor their keys. */
   public LogIndex start() {
     return start;
+  }
+
+  /** Returns the index up to which values are discarded when the current period ends. */
+  public LogIndex aged() {
+    return aged;
   }
 
   public List<KeyRange> discarded() {
@@ -133,24 +149,40 @@ public final class NotificationBuffer {
    * notifications beyond {@code maxBytes}. The newest notification is kept even if it is larger.
    */
   NotificationBuffer with(PublishedValues published, long maxBytes) {
-    var kept = append(buffered, published);
-    var size = bytes + published.size();
+    var loss = published.loss().isPresent() ? published.loss() : lastLoss;
+    return new NotificationBuffer(
+            start,
+            aged,
+            discarded,
+            lastDiscarded,
+            append(buffered, published),
+            bytes + published.size(),
+            loss)
+        .discarding(LogIndex.ZERO, maxBytes, aged);
+  }
+
+  /** Discards the values that become too old as the group's elapsed time advances. */
+  NotificationBuffer agedBetween(long fromMillis, long toMillis) {
+    long periods = toMillis / AGE_PERIOD_MILLIS - fromMillis / AGE_PERIOD_MILLIS;
+    return periods <= 0
+        ? this
+        : discarding(periods == 1 ? aged : lastPublished(), Long.MAX_VALUE, lastPublished());
+  }
+
+  private NotificationBuffer discarding(LogIndex through, long maxBytes, LogIndex nextAged) {
+    var kept = buffered;
+    var size = bytes;
     var ranges = discarded;
     var last = lastDiscarded;
-    while (size > maxBytes && kept.length() > 1) {
+    while ((size > maxBytes && kept.length() > 1)
+        || (!kept.isEmpty() && through.isAtLeast(kept.head().index()))) {
       var oldest = kept.head();
       kept = kept.tail();
       size -= oldest.size();
       ranges = withKeysOf(oldest, ranges);
       last = oldest.index();
     }
-    return new NotificationBuffer(
-        start,
-        ranges,
-        last,
-        kept,
-        size,
-        published.loss().isPresent() ? published.loss() : lastLoss);
+    return new NotificationBuffer(start, nextAged, ranges, last, kept, size, lastLoss);
   }
 
   private static Vector<KeyRange> withKeysOf(PublishedValues values, Vector<KeyRange> known) {
@@ -240,6 +272,7 @@ public final class NotificationBuffer {
   public boolean equals(Object other) {
     return other instanceof NotificationBuffer that
         && start.equals(that.start)
+        && aged.equals(that.aged)
         && discarded.equals(that.discarded)
         && buffered.equals(that.buffered);
   }

@@ -67,7 +67,7 @@ public record RuntimeState(
         timers,
         version,
         restoredAt,
-        notifications,
+        notifications.agedBetween(stamp.elapsedMillis(), next.elapsedMillis()),
         hasLegacyRules,
         formatVersion,
         differences);

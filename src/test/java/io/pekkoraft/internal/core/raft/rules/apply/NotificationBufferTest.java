@@ -8,6 +8,7 @@ import io.pekkoraft.Keys;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer.Gap;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer.Page;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -66,6 +67,35 @@ class NotificationBufferTest {
       }
     }
     assertThat(pages).isBetween(50, 450);
+  }
+
+  private void advancePeriods(long from, long to) {
+    var period = NotificationBuffer.AGE_PERIOD_MILLIS;
+    buffer =
+        RuntimeState.INITIAL
+            .at(new EntryTimestamp(from * period, 0), true)
+            .withNotifications(buffer)
+            .at(new EntryTimestamp(to * period, 0), true)
+            .notifications();
+  }
+
+  @Test
+  @DisplayName("a value is discarded after one to two periods, which fails only its subscribers")
+  void age() {
+    publish(10_000, List.of("deleted"));
+    advancePeriods(0, 1);
+    publish(10_000, List.of("recent"));
+    assertThat(buffer.buffered()).hasSize(2);
+
+    advancePeriods(1, 2);
+    assertThat(buffer.buffered()).flatMap(PublishedValues::keys).containsExactly("recent");
+    assertThat(buffer.read(Keys.exact("deleted"), LogIndex.ZERO)).isInstanceOf(Gap.class);
+    assertThat(buffer.read(Keys.exact("recent"), LogIndex.ZERO)).isInstanceOf(Page.class);
+
+    publish(10_000, List.of("last"));
+    advancePeriods(2, 4);
+    assertThat(buffer.buffered()).isEmpty();
+    assertThat(buffer.lastPublished()).isEqualTo(LogIndex.of(3));
   }
 
   @Test
