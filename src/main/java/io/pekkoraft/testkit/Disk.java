@@ -263,7 +263,7 @@ public final class Disk {
   }
 
   boolean hasFailedWriteBy(Node node) {
-    return nodeWithFailedWrite == node;
+    return nodeWithFailedWrite == node || snapshots.states().hasDetectedCorruption();
   }
 
   boolean isWriting() {

@@ -106,15 +106,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   @Override
-  public void attach(ActorSystem<?> system, String group, PeerId id) {
-    if (machine instanceof OnDiskStateMachine onDisk) {
-      onDisk.attach(system, group, id);
-    }
-  }
-
-  @Override
-  public Optional<DiskState.Copied> diskState() {
-    return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
+  public Optional<DiskState> attach(ActorSystem<?> system, String group, PeerId id) {
+    return machine instanceof OnDiskStateMachine onDisk
+        ? onDisk.attach(system, group, id)
+        : Optional.empty();
   }
 
   @Override
@@ -217,8 +212,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
               effect.newState().orElse(observed.state()),
               observed.commandHistory().append(context.index(), command));
       if (effect.newState().isPresent()
-          && diskState().isEmpty()
-          && !(machine instanceof DiskStateMachine)) {
+          && !(machine instanceof OnDiskStateMachine || machine instanceof DiskStateMachine)) {
         oracles.states().changed(context.index(), current.state(), format);
       }
       reportApplied(context, command, Optional.of(effect), current);

@@ -1,6 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.core.common.disk.KeyValueStore;
+import io.pekkoraft.internal.core.common.files.FreeSpace;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.raft.snapshotfile.StateStorage;
 import java.io.IOException;
@@ -26,11 +27,15 @@ final class SimulatedStores implements StateStorage {
       new scala.collection.immutable.TreeMap<>(
           Ordering$.MODULE$.<byte[]>comparatorToOrdering(Arrays::compareUnsigned));
 
+  private static final long DISK_BYTES = 1L << 40;
+
   private final SortedMap<String, Directory> directories = new TreeMap<>();
   private final Supplier<SnapshotStorage> emptyStorage;
   private @Nullable SnapshotStorage exports;
   private Faults faults = certainly -> certainly;
   private boolean failsNextSync;
+  private boolean isCorrupted;
+  private volatile long freeBytes = DISK_BYTES;
 
   /** Decides whether a write or a sync fails. */
   interface Faults {
@@ -58,6 +63,24 @@ final class SimulatedStores implements StateStorage {
 
   void failNextSync() {
     failsNextSync = true;
+  }
+
+  /** Sets the free space that the disk reports. Writes succeed regardless. */
+  void reportFree(long bytes) {
+    freeBytes = bytes;
+  }
+
+  /** Silently changes a value of all stores. Only the views that are opened later show this. */
+  synchronized void corrupt(byte[] storedKey, byte[] value) {
+    isCorrupted = true;
+    directories
+        .values()
+        .forEach(it -> it.contents.replaceAll(old -> old.updated(storedKey, value)));
+  }
+
+  /** Returns true if the peer has marked a store as suspect after {@link #corrupt}. */
+  synchronized boolean hasDetectedCorruption() {
+    return isCorrupted && names().stream().anyMatch(it -> it.endsWith(SUSPECT_SUFFIX));
   }
 
   /** Makes all batches durable, as a database may do on its own. */
@@ -89,6 +112,16 @@ final class SimulatedStores implements StateStorage {
   @Override
   public synchronized KeyValueStore open(String name, KeyValueStore.Opener opener) {
     return new Store(directories.computeIfAbsent(name, _ -> new Directory()));
+  }
+
+  @Override
+  public synchronized void create(String name) {
+    directories.putIfAbsent(name, new Directory());
+  }
+
+  @Override
+  public FreeSpace.Volume volume() {
+    return new FreeSpace.Volume("the simulated stores", DISK_BYTES, freeBytes);
   }
 
   @Override

@@ -177,6 +177,29 @@ class DiskStateMachineTest {
   }
 
   @Test
+  @DisplayName("a sole voter repairs a corrupt snapshot from its store, or says what to do")
+  void corruptSnapshot() throws Exception {
+    fillAndStop("sums", 1);
+    corruptSnapshots();
+    var group = spawn("sums", "p1");
+    assertThat(await(group.read(new Sum("")))).isEqualTo(1);
+    await(group.stop());
+
+    corruptSnapshots();
+    DataDirectory.deleteTree(filesOf("sums", P1).resolve("state-1"));
+    expectFailedStart(
+        "no other peer can repair or replace it. Restore a backup", () -> spawn("sums", "p1"));
+  }
+
+  private void corruptSnapshots() throws IOException {
+    try (var files = Files.list(filesOf("sums", P1))) {
+      for (var file : files.filter(it -> it.toString().endsWith(".snapshot")).toList()) {
+        Files.write(file, new byte[(int) Files.size(file)]);
+      }
+    }
+  }
+
+  @Test
   @DisplayName("another group's store is refused, and is left unchanged")
   void foreignStore() throws Exception {
     fillAndStop("one", 1);

@@ -40,8 +40,8 @@ final class DiskStateMutants {
             Scenario.STORE_AHEAD,
             edit(
                 SNAPSHOTS,
-                "return new Loaded(writeFile(later.store, metadata), laterState);",
-                "return new Loaded(writeFile(later.store, metadata), new"
+                "return new Loaded(writeFile(later.store.number(), metadata), laterState);",
+                "return new Loaded(writeFile(later.store.number(), metadata), new"
                     + " State(laterState.machineState(), new"
                     + " io.pekkoraft.internal.core.raft.rules.session.SessionTable().encode(),"
                     + " laterState.runtime()));")),
@@ -51,8 +51,8 @@ final class DiskStateMutants {
             Scenario.STORE_AHEAD,
             edit(
                 SNAPSHOTS,
-                "return new Loaded(writeFile(later.store, metadata), laterState);",
-                "return new Loaded(writeFile(later.store, metadata), new"
+                "return new Loaded(writeFile(later.store.number(), metadata), laterState);",
+                "return new Loaded(writeFile(later.store.number(), metadata), new"
                     + " State(laterState.machineState(), laterState.sessions(),"
                     + " laterState.runtime().withTimers("
                     + "io.pekkoraft.internal.core.raft.rules.time.TimerTable.EMPTY)));")),
@@ -68,7 +68,10 @@ final class DiskStateMutants {
             "disk state: the leader sends its snapshot instead of an export",
             LOSS,
             Scenario.FOLLOWER_NEEDS_EXPORT,
-            edit("LeaderSnapshots", "snapshots.exports().isEmpty()", "true")),
+            edit(
+                "persistence.StoredState",
+                "isExported() { return true;",
+                "isExported() { return false;")),
         mutant(
             "disk state: a flush drops the changes that were made meanwhile",
             ONCE,
@@ -84,7 +87,40 @@ final class DiskStateMutants {
             "disk state: large changes wait for the next regular snapshot",
             BOUNDED,
             Scenario.DISK_STATE_GROWTH,
-            edit("PeerSnapshots", ">= flushBytes()", ">= Long.MAX_VALUE")),
+            edit("persistence.StoredState", "? bytes : 1", "? Long.MAX_VALUE : 1")),
+        mutant(
+            "disk state: the scrub accepts any content",
+            LOSS,
+            Scenario.CORRUPT_STORE,
+            edit("StoreScrub", "found.require(content.sum());", "")),
+        mutant(
+            "disk state: a restart forgets the scrub's finding",
+            LOSS,
+            Scenario.CORRUPT_STORE,
+            edit(
+                SNAPSHOTS,
+                "stores.setSuspect(store.number(), true);",
+                "stores.setSuspect(store.number(), false);")),
+        mutant(
+            "disk state: a failed export does not start the scrub",
+            LOSS,
+            Scenario.CORRUPT_EXPORT,
+            edit("MapStream", "map.store().suspect();", "")),
+        mutant(
+            "disk state: a lost snapshot file is not rewritten from the store",
+            LOSS,
+            Scenario.LOST_SNAPSHOT_FILE,
+            edit(SNAPSHOTS, "isSame || isLater", "isLater")),
+        mutant(
+            "disk state: nearly full disks accept all commands",
+            BOUNDED,
+            Scenario.NEARLY_FULL_STORES,
+            edit("CommandAdmission", "requireDiskSpace(payload.size());", "")),
+        mutant(
+            "disk state: a transfer may fill the disk",
+            BOUNDED,
+            Scenario.TRANSFER_WITHOUT_ROOM,
+            edit("persistence.StoredState", "missing > 0", "false")),
         mutant(
             "disk state: a replaced store is never deleted",
             BOUNDED,

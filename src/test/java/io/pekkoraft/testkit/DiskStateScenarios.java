@@ -14,9 +14,11 @@ import io.pekkoraft.DiskCounters.Take;
 import io.pekkoraft.DiskMap;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -245,6 +247,155 @@ public final class DiskStateScenarios {
           add(cluster, "c", 4);
           assertSumEverywhere(cluster, 7);
           assertThat(stores.names()).containsExactly("state-2");
+        });
+  }
+
+  /** One store changes a value silently: the leader's with an even seed, else a follower's. */
+  public static void corruptStore(long seed) {
+    simulation(seed)
+        .settings("event-store.scrub.interval = 5s")
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var leader = cluster.awaitLeader();
+          var victim = seed % 2 == 0 ? leader : cluster.others(leader).getFirst();
+          corrupt(cluster, victim);
+          cluster.runFor(Duration.ofSeconds(6));
+          assertThat(cluster.running()).containsExactlyElementsOf(cluster.others(victim));
+          cluster.start(victim);
+          add(cluster, "c", 4);
+          assertSumEverywhere(cluster, 7);
+          cluster.runFor(Duration.ofSeconds(12));
+          assertThat(cluster.running()).hasSize(3);
+          assertThat(storesOf(cluster, victim).names()).containsExactly("state-2");
+        });
+  }
+
+  /** Changes the counter "a" in a peer's store, and adds 2 to another counter. */
+  private static void corrupt(Cluster cluster, PeerId peer) {
+    storesOf(cluster, peer).corrupt(new byte[] {1, 'a'}, new byte[] {'9'});
+    add(cluster, "b", 2);
+    takeSnapshots(cluster);
+  }
+
+  /** The damage that the scrub has found is gone when the peer opens its store again. */
+  static void temporaryDamage(long seed) {
+    simulation(seed)
+        .peers(1)
+        .settings("event-store.scrub.interval = 5s")
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var peer = cluster.awaitLeader();
+          corrupt(cluster, peer);
+          cluster.runFor(Duration.ofSeconds(6));
+          assertThat(storesOf(cluster, peer).names()).containsExactly("state-1", "state-1.suspect");
+          storesOf(cluster, peer).corrupt(new byte[] {1, 'a'}, new byte[] {'1'});
+          cluster.start(peer);
+          assertSumEverywhere(cluster, 3);
+          assertThat(storesOf(cluster, peer).names()).containsExactly("state-1");
+        });
+  }
+
+  /** A leader's store is corrupt, which an export shows long before the next pass of the scrub. */
+  public static void corruptExport(long seed) {
+    simulation(seed)
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).getFirst();
+          corrupt(cluster, leader);
+          cluster.crash(follower);
+          storesOf(cluster, follower).delete("state-1");
+          cluster.start(follower);
+          cluster.runFor(SETTLE);
+          assertThat(cluster.isRunning(leader)).isFalse();
+          cluster.start(leader);
+          add(cluster, "c", 4);
+          assertSumEverywhere(cluster, 7);
+        });
+  }
+
+  /** A sole voter loses its snapshot files, with an even seed while its store is ahead of them. */
+  public static void lostSnapshotFile(long seed) {
+    simulation(seed)
+        .peers(1)
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          var peer = cluster.awaitLeader();
+          var snapshots = cluster.disk(peer).snapshots();
+          takeSnapshots(cluster);
+          cluster.replicate(new AddTwice("a", 10, 3000), 1);
+          snapshots.refuseNew(seed % 2 == 0);
+          requestSnapshot(cluster, peer);
+          cluster.runFor(Duration.ofMillis(200));
+          cluster.crash(peer);
+          snapshots.refuseNew(false);
+          snapshots.retain(List.of());
+          cluster.start(peer);
+          cluster.runFor(Duration.ofSeconds(4));
+          assertSumEverywhere(cluster, 21);
+        });
+  }
+
+  /** One disk after the other becomes nearly full, and then all get space again. */
+  public static void nearlyFullDisks(long seed) {
+    simulation(seed)
+        .settings("snapshots.max-log-size = 32 MiB, proposals.max-command-size = 256 KiB")
+        .run(cluster -> {
+          var large = new Add("k".repeat(200_000), 2);
+          add(cluster, "a", 1);
+          var first = cluster.awaitLeader();
+          storesOf(cluster, first).reportFree(1 << 20);
+          cluster.runFor(SETTLE);
+          assertThat(cluster.awaitLeader()).isNotEqualTo(first);
+          cluster.replicate(large, 2);
+          cluster.runFor(SETTLE);
+          assertThat(cluster.appliedBy(large)).as("the full peer gets no entries").isEqualTo(2);
+
+          storesOf(cluster, cluster.others(first).getFirst()).reportFree(1 << 20);
+          cluster.runFor(SETTLE);
+          var replies = new ArrayList<StatusReply<Long>>();
+          cluster.<StatusReply<Long>>ask(
+              cluster.awaitLeader(),
+              to -> new Propose<>(new Add(large.key(), 100), to),
+              replies::add);
+          cluster.runFor(SETTLE);
+          assertThat(replies.getFirst().isError()).isTrue();
+          assertThat(replies.getFirst().getError())
+              .isInstanceOf(RaftException.Overloaded.class)
+              .hasMessageContainingAll("disks are nearly full", first.value(), "min-free-space");
+          cluster.replicate(new Take("a", 1), 3);
+          assertSumEverywhere(cluster, 2);
+
+          cluster.peers().forEach(peer -> storesOf(cluster, peer).reportFree(1L << 40));
+          cluster.runFor(SETTLE);
+          add(cluster, large.key(), 4);
+          assertSumEverywhere(cluster, 6);
+          assertThat(cluster.running()).hasSize(3);
+        });
+  }
+
+  /** A transfer waits for space: the export with an even seed, and otherwise the import. */
+  public static void transferWithoutRoom(long seed) {
+    simulation(seed)
+        .settings("snapshots.retry-after = 1s, event-store.min-free-space = 1 KiB")
+        .run(cluster -> {
+          cluster.replicate(new Fill("f", 300), 3);
+          cluster.runFor(SETTLE);
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).getFirst();
+          var tight = seed % 2 == 0 ? leader : follower;
+          storesOf(cluster, tight).reportFree(2000);
+          cluster.crash(follower);
+          storesOf(cluster, follower).delete("state-1");
+          cluster.runFor(SETTLE);
+          cluster.start(follower);
+          cluster.runFor(SETTLE);
+          assertThat(storesOf(cluster, follower).names()).isEmpty();
+          assertThat(cluster.explain(tight).orElseThrow().problems())
+              .anyMatch(it -> it.description().contains("the disk needs another"));
+          storesOf(cluster, tight).reportFree(1L << 40);
+          cluster.runFor(SETTLE);
+          assertSumEverywhere(cluster, 300);
         });
   }
 

@@ -74,6 +74,42 @@ class DiskStateSimulationTest {
   }
 
   @Test
+  @DisplayName("the scrub finds a silently changed value, and the leader's state repairs it")
+  void corruptStore() {
+    overSeeds(2, DiskStateScenarios::corruptStore);
+  }
+
+  @Test
+  @DisplayName("a suspect store that passes the check at the next start is kept")
+  void temporaryDamage() {
+    overSeeds(1, DiskStateScenarios::temporaryDamage);
+  }
+
+  @Test
+  @DisplayName("a failed export starts the scrub at once, so a corrupt leader is replaced")
+  void corruptExport() {
+    overSeeds(1, DiskStateScenarios::corruptExport);
+  }
+
+  @Test
+  @DisplayName("a sole voter rewrites a lost snapshot file from its store, with its timers")
+  void lostSnapshotFile() {
+    overSeeds(2, DiskStateScenarios::lostSnapshotFile);
+  }
+
+  @Test
+  @DisplayName("nearly full disks refuse commands without a restart, and the group resumes")
+  void nearlyFullDisks() {
+    overSeeds(1, DiskStateScenarios::nearlyFullDisks);
+  }
+
+  @Test
+  @DisplayName("an export or an import that would fill the disk waits for space")
+  void transferWithoutRoom() {
+    overSeeds(2, DiskStateScenarios::transferWithoutRoom);
+  }
+
+  @Test
   @DisplayName("a store that no snapshot names is never read after a restart")
   void failedSnapshotFile() {
     overSeeds(1, DiskStateScenarios::failedSnapshotFile);

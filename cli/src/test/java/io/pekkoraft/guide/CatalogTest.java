@@ -2,6 +2,8 @@ package io.pekkoraft.guide;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -16,22 +18,29 @@ import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.guide.Catalog.FirstValues;
 import io.pekkoraft.guide.Catalog.Put;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import metadata.Metadata;
+import metadata.Protocol;
+import metadata.Protocol.Transaction;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the guide's state machine on RocksDB, with real nodes and the operator's tools. */
 @FullTier
@@ -143,6 +152,37 @@ class CatalogTest {
         .containsExactly("1", "2");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName("a backup holds no published value about data that has been deleted")
+  void deletedData(boolean isMachineGroup) throws Exception {
+    var secret = "a deleted secret";
+    start("former", "pekko-raft-persistence");
+    var group = startMetadata(isMachineGroup);
+    var client = RaftClient.start(group);
+    await(client.propose(Transaction.put("kept", new byte[300_000])));
+    await(client.propose(Transaction.put(secret, secret.getBytes(UTF_8))));
+    await(client.propose(Transaction.delete(secret)));
+    var backup = directory.resolve("backup");
+    await(RaftStore.get(kit.system()).backups().create(backup));
+    try (var files = Files.walk(backup)) {
+      for (var file : files.filter(Files::isRegularFile).toList()) {
+        assertThat(Files.readString(file, ISO_8859_1).contains(secret)).as("%s", file).isFalse();
+      }
+    }
+
+    Backups.restore(backup, RestoreTarget.of(List.of(directory.resolve("restored"))));
+    start("restored", "pekko-raft-persistence");
+    var kept = await(startMetadata(isMachineGroup).read(new Protocol.Get("kept")));
+    assertThat(kept.orElseThrow().value()).hasSize(300_000);
+  }
+
+  private RaftGroup startMetadata(boolean isMachineGroup) {
+    return isMachineGroup
+        ? ClusterRaft.get(kit.system()).init("metadata", Metadata::new)
+        : RaftGroup.spawn(kit.system(), "metadata", PeerId.setOf("a"), Metadata::new);
+  }
+
   @Test
   @DisplayName("a timer that is pending in a backup fires in the restored group")
   void restoredTimer() throws Exception {
@@ -169,11 +209,14 @@ class CatalogTest {
     put(group, "2");
     stop();
     var data = directory.resolve("data").toString();
-    Shell.run("journal", "verify", data).exits(0);
-    assertThat(Shell.run("journal", "verify", data).out())
+    assertThat(Shell.run("journal", "verify", data).exits(8).out())
         .contains("NOT CHECKED: ", "state-1")
         .doesNotContain("is intact.");
-    assertThat(Shell.run("journal", "verify", "--json", data).out()).contains("unchecked");
+    assertThat(Shell.run("journal", "verify", "--json", data).exits(8).out())
+        .contains("unchecked", "\"intact\" : false");
+    var mark = Files.createDirectory(directory.resolve("data/snapshots/catalog/a/state-1.suspect"));
+    assertThat(Shell.run("journal", "verify", data).exits(5).out()).contains("The scrub has found");
+    Files.delete(mark);
     Shell.run("recover", "--data", data, "--yes", "--salvage-to=" + directory.resolve("salvaged"))
         .exits(0);
     Shell.run("recover", "--data", data, "--yes", "--new-group").exits(0);

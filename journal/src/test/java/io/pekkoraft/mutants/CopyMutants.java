@@ -56,7 +56,7 @@ final class CopyMutants {
             "a snapshot is installed before the copied batches are durable",
             "thesis §5.2",
             JournalScenario.CRASH_AFTER_COPY,
-            edit("SnapshotWriter", "diskState.get().flush();", "")),
+            edit("ReplicaBinding", "fences.load(meta); flush();", "fences.load(meta);")),
         mutant(
             "a copy begins again with each new leader",
             RESUME,

@@ -113,7 +113,7 @@ final class StoreMutants {
             "a checkpoint does not wait for a flush of the event store",
             CHECKPOINT,
             JournalScenario.CRASHES_AFTER_CHECKPOINTS,
-            edit("SnapshotWriter", "diskState.ifPresent(DiskState.Copied::flush);", "")),
+            edit("ReplicaBinding", "flush(); return fences.take(", "return fences.take(")),
         mutant(
             "a checkpoint's flush leaves out the queued batches",
             CHECKPOINT,

@@ -32,9 +32,9 @@ final class ObservedReplica extends MovableStateMachine<Fence> implements NonBlo
   }
 
   @Override
-  public void attach(ActorSystem<?> system, String group, PeerId peer) {
+  public Optional<DiskState> attach(ActorSystem<?> system, String group, PeerId peer) {
     number = GroupLayout.numberIn(group, Placement.GROUP_PREFIX).orElseThrow();
-    machine.attach(system, group, peer);
+    return machine.attach(system, group, peer);
   }
 
   @Override
@@ -48,11 +48,6 @@ final class ObservedReplica extends MovableStateMachine<Fence> implements NonBlo
       }
       return handler.handle(context, fence, command);
     };
-  }
-
-  @Override
-  public Optional<DiskState.Copied> diskState() {
-    return machine.diskState();
   }
 
   @Override

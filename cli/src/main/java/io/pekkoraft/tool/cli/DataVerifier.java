@@ -72,6 +72,10 @@ final class DataVerifier {
       return isReadable() && peers.stream().noneMatch(Peer::isIncomplete);
     }
 
+    boolean isAllChecked() {
+      return peers.stream().allMatch(peer -> peer.unchecked().isEmpty());
+    }
+
     /**
      * Returns true if no damage was found. Unlike {@link #isIntact}, this method accepts peers that
      * may have lost writes and are waiting to be repaired.
@@ -147,6 +151,7 @@ final class DataVerifier {
     } catch (SnapshotException e) {
       collector.damage(e.getMessage());
     }
+    store.flatMap(StoreFiles::findingOn).ifPresent(collector::damage);
     if (collector.damages.isEmpty() && recovered.isPresent()) {
       eventStore.compare(name.toString(), recovered.get(), snapshots).ifPresent(collector::damage);
     }

@@ -29,5 +29,8 @@ final class ExitCode {
   /** The output could not be written. The request may still have taken effect. */
   static final int NO_OUTPUT = 7;
 
+  /** A check has found no damage, but could not read all the data. */
+  static final int NOT_CHECKED = 8;
+
   private ExitCode() {}
 }

@@ -53,7 +53,8 @@ import picocli.CommandLine.ScopeType;
       "4:It is unknown whether the request took effect.",
       "5:The data directory or the backup is damaged.",
       "6:The node was removed from the cluster and has to be restarted.",
-      "7:The output could not be written; the request may have taken effect."
+      "7:The output could not be written; the request may have taken effect.",
+      "8:No damage was found, but some data could not be checked."
     })
 public final class Main implements Runnable {
   private static final List<CommandGroup> GROUPS =

@@ -43,6 +43,13 @@ final class StoreFiles {
     return store;
   }
 
+  /** Returns the damage that the scrub of the running node has recorded for a store, if any. */
+  static Optional<String> findingOn(Path store) {
+    return Files.exists(store.resolveSibling(store.getFileName() + StateStorage.SUSPECT_SUFFIX))
+        ? Optional.of("The scrub has found the state in [" + store + "] corrupt or unreadable.")
+        : Optional.empty();
+  }
+
   static boolean existIn(Path snapshots) {
     return Stream.ofNullable(snapshots.toFile().listFiles(File::isDirectory))
         .flatMap(Stream::of)

@@ -57,7 +57,10 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     } else {
       print(out(), report);
     }
-    return report.isIntact() ? ExitCode.OK : ExitCode.DAMAGED;
+    if (!report.isIntact()) {
+      return ExitCode.DAMAGED;
+    }
+    return report.isAllChecked() ? ExitCode.OK : ExitCode.NOT_CHECKED;
   }
 
   /**
@@ -97,7 +100,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
                     + peer.name()
                     + ": only the application can read the state in ["
                     + peer.unchecked().get()
-                    + "]. A backup from the running node checks all its entries."));
+                    + "]. On the running node, the scrub and each backup check all its entries."));
       }
       if (peer.isIncomplete()) {
         out.println(
@@ -106,8 +109,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       }
     }
 
-    var isAllChecked = report.peers().stream().allMatch(peer -> peer.unchecked().isEmpty());
-    var intact = isAllChecked ? "intact." : "intact, apart from what was not checked.";
+    var intact = report.isAllChecked() ? "intact." : "only partly checked. No damage was found.";
     var verdict = report.isIntact() ? intact : "damaged.\n" + DAMAGE_ADVICE;
     out.println("The data directory [" + report.directory() + "] is " + verdict);
   }
@@ -143,7 +145,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       boolean intact, List<PeerResult> peers, List<String> damages, int otherActors) {
     static Result of(Report report) {
       var peers = report.peers().stream().map(PeerResult::of).toList();
-      return new Result(report.isIntact(), peers, report.damages(), report.otherActors());
+      var isIntact = report.isIntact() && report.isAllChecked();
+      return new Result(isIntact, peers, report.damages(), report.otherActors());
     }
   }
 

@@ -28,10 +28,8 @@ final class JournalSettingsCheck {
   private static final List<String> UNUSED =
       List.of(
           "pekko-raft.event-store.groups",
-          "pekko-raft.event-store.min-free-space",
           "pekko-raft.event-store.copy-rate",
-          "pekko-raft.event-store.erase-within",
-          "pekko-raft.event-store.scrub.interval");
+          "pekko-raft.event-store.erase-within");
 
   private static final Set<String> LIBRARY_FILES =
       Set.of("reference.conf", "pekko-raft-journal-test.conf");

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup.PeerEnvironment;
+import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
@@ -241,9 +242,6 @@ public final class PeerFactory {
       LongSupplier journalLoss,
       PeerPersistence.Guard guard) {
     requireValidNameAndJournalConfig(system, group, settings);
-    if (machine instanceof OnDiskStateMachine onDisk) {
-      onDisk.attach(system, group, id);
-    }
     var persistence =
         PeerStorage.persistenceOf(group, id, settings)
             .factory(journalLoss, environment.network().upgrade(), guard);
@@ -263,6 +261,13 @@ public final class PeerFactory {
       PeerSettings settings,
       PeerEnvironment environment,
       PeerPersistence.Factory persistence) {
+    var diskState =
+        diskFormatOf(system, machine)
+            .<DiskState>map(format -> new StoredState(format, settings, environment.nanoTime()))
+            .or(() ->
+                machine instanceof OnDiskStateMachine it
+                    ? it.attach(system, group, id)
+                    : Optional.empty());
     return Recovering.create(
         new PeerSetup(
             group,
@@ -272,7 +277,7 @@ public final class PeerFactory {
             machine,
             new PekkoCommandCodec(SerializationExtension.get(system)),
             formatOf(system, machine, environment),
-            diskFormatOf(system, machine).map(StoredState::new),
+            diskState,
             persistence,
             environment));
   }

@@ -2,8 +2,14 @@ package io.pekkoraft.internal.store.replica;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
+import io.pekkoraft.internal.core.raft.persistence.StateSnapshots;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerDiagnosis;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -26,7 +32,7 @@ import java.util.function.Supplier;
  * peer receives a new binding. Otherwise the peer could take a snapshot that covers a batch that
  * the database has lost, and the batch would never be replayed from the log.
  */
-final class ReplicaBinding implements DiskState.Copied, BatchQueue.Producer {
+final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private final Replica replica;
   private final LongSupplier spareBytes;
   private final Supplier<ReplicaCopier> copier;
@@ -289,7 +295,45 @@ final class ReplicaBinding implements DiskState.Copied, BatchQueue.Producer {
   // Snapshots and copies.
 
   @Override
-  public void flush() {
+  public boolean isWriteThrough() {
+    return true;
+  }
+
+  @Override
+  public boolean isExported() {
+    return false;
+  }
+
+  /**
+   * The data may be more recent than a snapshot, because it results from committed entries only.
+   * Reading the fence throws {@link Behind} if the data is older; see {@link #requireStored}.
+   */
+  @Override
+  public StateSnapshots open(StateSnapshots.Environment environment) {
+    var fences = environment.ofObject();
+    return new StateSnapshots() {
+      @Override
+      public Loaded load(SnapshotMeta meta) throws IOException {
+        return fences.load(meta);
+      }
+
+      @Override
+      public Loaded receive(SnapshotMeta meta) throws IOException {
+        var loaded = fences.load(meta);
+        flush(); // A restart from the snapshot relies on the data that was copied for it.
+        return loaded;
+      }
+
+      @Override
+      public SnapshotMeta take(CapturedState state, Bytes configuration) throws IOException {
+        flush();
+        return fences.take(state, configuration);
+      }
+    };
+  }
+
+  /** Makes the changes of all entries that have been applied or copied durable. */
+  void flush() {
     requireWorking();
     replica.flush();
     // Check again, because this run may have failed during the flush. Its queued batches may then

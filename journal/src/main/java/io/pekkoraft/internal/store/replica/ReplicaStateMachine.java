@@ -49,22 +49,17 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence>
   }
 
   @Override
-  public void attach(ActorSystem<?> system, String group, PeerId peer) {
-    attach(NodeStore.get(system), group, peer);
+  public Optional<DiskState> attach(ActorSystem<?> system, String group, PeerId peer) {
+    return Optional.of(attach(NodeStore.get(system), group, peer));
   }
 
   /**
    * Attaches this state machine to a replica in the given store. The store does not have to belong
    * to an actor system.
    */
-  public DiskState.Copied attach(NodeStore store, String group, PeerId peer) {
+  public DiskState attach(NodeStore store, String group, PeerId peer) {
     data = store.replica(group, peer).attach();
     return data;
-  }
-
-  @Override
-  public Optional<DiskState.Copied> diskState() {
-    return Optional.of(data);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.replica;
 
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.files.FreeSpace;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -32,9 +33,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoreRuntime {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
-  private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
+
   private static final long MIB = 1 << 20;
-  private static final long SPACE_INTERVAL_MILLIS = 250;
+
   private static final long RECLAIM_INTERVAL_MILLIS = 1000;
 
   /**
@@ -49,7 +50,6 @@ public final class StoreRuntime {
   private final boolean isTemporary;
   private final Path directory;
   private final List<ExecutorService> pools = new ArrayList<>();
-  private volatile long spareBytes = Long.MAX_VALUE;
 
   private StoreRuntime(ActorSystem<?> system) {
     this.system = system;
@@ -62,17 +62,6 @@ public final class StoreRuntime {
     this.directory = Path.of(dataDirectory, StorageEngine.DIRECTORY).toAbsolutePath();
   }
 
-  /**
-   * Returns the value of the {@code min-free-space} setting in bytes, for a disk with a capacity of
-   * {@code totalBytes}. The value {@code auto} means a quarter of the disk, but at most 2 GiB.
-   */
-  public static long minFreeBytes(ActorSystem<?> system, long totalBytes) {
-    var config = system.settings().config();
-    return config.getString(MIN_FREE_SPACE).equals("auto")
-        ? Math.min(2048 * MIB, totalBytes / 4)
-        : config.getMemorySize(MIN_FREE_SPACE).toBytes();
-  }
-
   static NodeStore start(ActorSystem<?> system) {
     return new StoreRuntime(system).start();
   }
@@ -83,6 +72,7 @@ public final class StoreRuntime {
     var memory = NativeMemory.ofThisProcess();
     var nativeBytes = memory.bytesFor(budget, MemoryBudget.isAuto(system.settings().config()));
     memory.warning(nativeBytes).ifPresent(LOG::warn);
+    var space = new FreeSpace(system.settings().config().getConfig("pekko-raft"));
     var readers = Workload.each(this::readerPool);
     var store =
         new NodeStore(
@@ -92,12 +82,13 @@ public final class StoreRuntime {
                 lingeringWriter(),
                 readers::get,
                 Math.min(budget / 32, 4 * MIB),
-                () -> spareBytes,
+                space::spareBytes,
                 SystemClock.of(system)),
             isTemporary);
     if (!isTemporary) {
-      measureSpace();
-      repeat("space", SPACE_INTERVAL_MILLIS, this::measureSpace);
+      Runnable measure = () -> space.update(FreeSpace.Volume.of(directory));
+      measure.run();
+      repeat("space", FreeSpace.INTERVAL_MILLIS, measure);
     }
     repeat("reclaimer", RECLAIM_INTERVAL_MILLIS, store::reclaimSpace);
     system
@@ -150,43 +141,5 @@ public final class StoreRuntime {
       thread.setDaemon(true);
       return thread;
     };
-  }
-
-  /**
-   * Measures the free disk space, updates {@link #spareBytes}, and logs when the disk becomes
-   * nearly full or has enough space again. Only one thread may call this method at a time.
-   */
-  private void measureSpace() {
-    // Measure the nearest existing ancestor, because the directory does not exist yet on a new
-    // node.
-    var volume = directory.toFile();
-    while (!volume.exists() && volume.getParentFile() != null) {
-      volume = volume.getParentFile();
-    }
-    var total = volume.getTotalSpace();
-    if (total == 0) {
-      return; // The file system does not report its size.
-    }
-    var free = volume.getUsableSpace();
-    var reserve = minFreeBytes(system, total);
-    var wasFull = spareBytes < 0;
-    // A full disk must regain an extra margin before it stops counting as full, so that the state
-    // does not flip with each file that is written or deleted.
-    spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);
-    if (spareBytes < 0 && !wasFull) {
-      LOG.error(
-          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. The replicas on this"
-              + " node fall behind, and a group rejects writes unless a majority of its replicas"
-              + " has enough disk space. Enlarge the disk.",
-          directory,
-          free / MIB,
-          MIN_FREE_SPACE,
-          reserve / MIB);
-    } else if (spareBytes >= 0 && wasFull) {
-      LOG.info(
-          "The disk of [{}] has {} MiB free, so this node accepts writes again.",
-          directory,
-          free / MIB);
-    }
   }
 }

@@ -44,8 +44,20 @@ public record ContentSum(long count, long hash) {
     return new ContentSum(count + added, hash - before + after);
   }
 
-  ContentSum plus(byte[] key, byte[] value) {
+  public ContentSum plus(byte[] key, byte[] value) {
     return replacing(ABSENT, hashOf(key, value));
+  }
+
+  /** Throws unless this sum of a store's entries is the one that the handlers have produced. */
+  public void require(ContentSum expected) throws IOException {
+    if (!equals(expected)) {
+      throw new IOException(
+          "The DiskStore has lost or changed data: it holds "
+              + this
+              + " instead of "
+              + expected
+              + ".");
+    }
   }
 
   public void writeTo(DataOutput out) throws IOException {

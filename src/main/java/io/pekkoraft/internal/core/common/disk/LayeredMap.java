@@ -79,6 +79,17 @@ public final class LayeredMap {
     return new LayeredMap(store, NO_CHANGES, sum, 0, 0, null);
   }
 
+  /** Returns the result of the last flush as a frozen map. For the flushing thread. */
+  public static LayeredMap flushedTo(MapStore store) throws IOException {
+    ContentSum sum =
+        store
+            .flushed()
+            .orElseThrow(() -> new IOException("The DiskStore has lost or changed its metadata."))
+            .sum();
+    long version = store.flushedVersion();
+    return new LayeredMap(store, NO_CHANGES, sum, version, version, null).freeze();
+  }
+
   public MapStore store() {
     return store;
   }

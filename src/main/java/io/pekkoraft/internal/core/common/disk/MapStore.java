@@ -10,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,7 @@ public final class MapStore {
 
   private volatile @Nullable KeyValueStore store;
   private volatile long flushedVersion;
+  private final AtomicBoolean isSuspect = new AtomicBoolean();
 
   /** Saves the second lookup when a handler reads a key and then changes it. */
   private volatile @Nullable Lookup lastLookup;
@@ -66,15 +68,25 @@ public final class MapStore {
     return isClosed;
   }
 
-  /** Returns what the last flush before {@link #attach} has recorded, if that is intact. */
+  /** Records that a read has failed or has returned wrong data. */
+  void suspect() {
+    isSuspect.set(true);
+  }
+
+  /** Returns true if a read has failed or has returned wrong data since the last call. */
+  public boolean takeSuspicion() {
+    return isSuspect.getAndSet(false);
+  }
+
+  /** Returns what the last flush has recorded, if that is intact. For the flushing thread. */
   public Optional<StoreLayout.Flushed> flushed() throws IOException {
-    return StoreLayout.read(views.firstEntry().getValue());
+    return StoreLayout.read(views.lastEntry().getValue());
   }
 
   /** Like {@link #flushed}, for the value of a {@link StoreLayout.Attachment}. */
   public Optional<byte[]> attachment(long number) throws IOException {
     return Optional.ofNullable(
-        views.firstEntry().getValue().get(StoreLayout.keyOfAttachment(number)));
+        views.lastEntry().getValue().get(StoreLayout.keyOfAttachment(number)));
   }
 
   public void sync() throws IOException {
@@ -125,7 +137,12 @@ public final class MapStore {
       }
       var view = views.floorEntry(window.newest());
       if (view != null && view.getKey() >= window.oldest()) {
-        return read.from(view.getValue());
+        try {
+          return read.from(view.getValue());
+        } catch (IOException e) {
+          suspect();
+          throw e;
+        }
       }
       var reason =
           isClosed

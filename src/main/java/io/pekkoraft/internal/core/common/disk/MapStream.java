@@ -54,13 +54,9 @@ public final class MapStream {
       throw new IOException(e.getMessage(), e);
     }
     if (!written.equals(map.sum())) {
-      throw new IOException(
-          "The DiskStore has lost or changed data: it holds "
-              + written
-              + " instead of "
-              + map.sum()
-              + ". Replace this peer, and check its disk and the application's DiskStore.");
+      map.store().suspect();
     }
+    written.require(map.sum());
     data.flush();
   }
 

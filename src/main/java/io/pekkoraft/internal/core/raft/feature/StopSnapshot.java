@@ -54,7 +54,7 @@ final class StopSnapshot implements PeerFeature {
 
   /** Returns true if the snapshot is in effect, is not needed, or cannot be taken. */
   private boolean advance() {
-    if (peer.context().copiedState().isPresent() || peer.state().isSnapshotLost()) {
+    if (peer.context().isWriteThrough() || peer.state().isSnapshotLost()) {
       return true;
     }
     if (step == Step.IDLE) {

@@ -116,7 +116,7 @@ public final class FollowerReads {
     var interval = context.settings().limits().readIndexRefresh();
     if (!reads.isRoundInProgress()
         && !interval.isZero()
-        && context.copiedState().isEmpty()
+        && !context.isWriteThrough()
         && !replies.freshness().wasConfirmedWithin(interval, context.nanoTime())) {
       beginRound(message.from());
     }

@@ -100,7 +100,7 @@ public final class SnapshotInstaller {
   }
 
   private Optional<CopyProgress> copyProgress() {
-    return context.copiedState().flatMap(DiskState.Copied::copyProgress);
+    return context.diskState().flatMap(DiskState::copyProgress);
   }
 
   private boolean isNeeded(LogPosition snapshot) {
@@ -138,7 +138,7 @@ public final class SnapshotInstaller {
    */
   private void postpone(PeerId leader, SnapshotAck ack, Optional<CopyProgress> copy) {
     var position = postponed.orElseThrow().position();
-    context.copiedState().orElseThrow().requestCopy(leader);
+    context.diskState().orElseThrow().requestCopy(leader);
     copy.ifPresent(it -> publishProgress(position, it.totalBytes(), (int) (it.fraction() * 10)));
     var problem = copy.flatMap(CopyProgress::problem);
     if (!problem.equals(copyProblem)) {
@@ -210,7 +210,7 @@ public final class SnapshotInstaller {
       return; // The receiver has already abandoned this attempt to receive the snapshot.
     }
     leader.ifPresent(to -> outbox.sendNow(to, reply(ack.get())));
-    if (context.copiedState().isEmpty()) {
+    if (!snapshots.source().lacksData()) {
       var tenths = (int) (receiver.progress() * 10);
       receiver
           .receiving()

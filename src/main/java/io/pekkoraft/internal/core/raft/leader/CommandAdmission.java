@@ -122,7 +122,7 @@ public final class CommandAdmission {
   private boolean hasReserve() {
     return snapshots.whyNotTaken().isPresent()
         && stateFault.problem().isEmpty()
-        && context.copiedState().isEmpty();
+        && !context.isWriteThrough();
   }
 
   /**
@@ -296,7 +296,7 @@ public final class CommandAdmission {
    *     session
    * @throws CommandRefused if the command cannot be serialized, or fails one of these checks
    * @throws Overloaded if the state machine's pending timers are so large that no further command
-   *     is accepted
+   *     is accepted, or if the disks are nearly full
    */
   Encoded encode(@Nullable Command<?> command) {
     if (command == null) {
@@ -325,7 +325,7 @@ public final class CommandAdmission {
     var payload = encoded.bytes();
     var max =
         context.settings().proposals().maxCommandBytes()
-            + (context.copiedState().isPresent() ? DiskState.COMMAND_ALLOWANCE : 0);
+            + (context.isWriteThrough() ? DiskState.COMMAND_ALLOWANCE : 0);
     if (payload.size() > max) {
       throw new CommandRefused(
           CommandRefused.Reason.TOO_LARGE,
@@ -335,7 +335,26 @@ public final class CommandAdmission {
               + max
               + ".");
     }
+    requireDiskSpace(payload.size());
     return encoded;
+  }
+
+  /**
+   * Rejects a command while the quorum depends on a nearly full disk. The leader cannot tell which
+   * commands delete data, so the {@link LogReserve} admits a few bytes of any command.
+   */
+  private void requireDiskSpace(int size) {
+    var refusal = context.diskState().flatMap(DiskState::commandRefusal);
+    if (refusal.isPresent()
+        && !reserve.tryTake(size, snapshots.reserveBytes(), context.nanoTime())) {
+      throw new Overloaded(
+          "The group "
+              + state.group()
+              + " rejects commands, because "
+              + refusal.get()
+              + ". To free space, pause the writers and send a small command that deletes much"
+              + " data. A reserve admits such commands.");
+    }
   }
 
   /**
@@ -373,7 +392,7 @@ public final class CommandAdmission {
    * @throws ChangeRefused if the entry must not be skipped
    */
   void requireSkippable(LogIndex index) {
-    if (context.copiedState().isPresent()) {
+    if (context.isWriteThrough()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.MALFORMED,
           "Entries of "

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.peer.SnapshotSource;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
@@ -52,6 +53,7 @@ public final class LeaderSnapshots {
   private final PeerState state;
   private final Outbox outbox;
   private final PeerSnapshots snapshots;
+  private final SnapshotSource source;
 
   private final SortedMap<PeerId, SnapshotSender> senders = new TreeMap<>();
 
@@ -77,8 +79,10 @@ public final class LeaderSnapshots {
    */
   private final SortedSet<PeerId> copying = new TreeSet<>();
 
-  /** The followers that wait for an export, and the index that the export must include. */
-  private final SortedMap<PeerId, LogIndex> awaitingExport = new TreeMap<>();
+  /**
+   * The followers that wait for their snapshot to be written, and the index that it must include.
+   */
+  private final SortedMap<PeerId, LogIndex> awaitingSource = new TreeMap<>();
 
   private long lastTransferNumber;
 
@@ -87,6 +91,7 @@ public final class LeaderSnapshots {
     this.state = state;
     this.outbox = outbox;
     this.snapshots = snapshots;
+    this.source = snapshots.source();
   }
 
   void begin(PeerId follower) {
@@ -94,18 +99,14 @@ public final class LeaderSnapshots {
       return;
     }
 
-    if (snapshots.exports().isEmpty()) {
-      snapshots.inEffect().ifPresent(meta -> beginTransfer(follower, meta));
-    } else if (snapshots.inEffect().isPresent()) {
+    if (snapshots.inEffect().isPresent()) {
       // The log continues from the snapshot in effect, and the caller pins it from there.
-      awaitingExport.putIfAbsent(follower, snapshots.inEffect().get().position().index());
-      snapshots
-          .exports()
-          .get()
-          .including(awaitingExport.get(follower))
-          .ifPresent(export -> {
-            awaitingExport.remove(follower);
-            beginTransfer(follower, export);
+      awaitingSource.putIfAbsent(follower, snapshots.inEffect().get().position().index());
+      source
+          .including(awaitingSource.get(follower))
+          .ifPresent(meta -> {
+            awaitingSource.remove(follower);
+            beginTransfer(follower, meta);
           });
     }
   }
@@ -139,10 +140,6 @@ public final class LeaderSnapshots {
         || snapshots.inEffect().filter(meta -> meta.length() > chunkBytes).isPresent();
   }
 
-  private boolean hasDataOnDisk() {
-    return context.copiedState().isPresent();
-  }
-
   /**
    * Returns the last index that the snapshot being sent to {@code follower} includes, or zero if no
    * snapshot is being sent to that follower.
@@ -154,7 +151,7 @@ public final class LeaderSnapshots {
   }
 
   boolean isSendingTo(PeerId follower) {
-    return senders.containsKey(follower) || awaitingExport.containsKey(follower);
+    return senders.containsKey(follower) || awaitingSource.containsKey(follower);
   }
 
   private void sendNextChunks(PeerId follower, SnapshotSender sender) {
@@ -194,10 +191,7 @@ public final class LeaderSnapshots {
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
     end(follower);
     toRestart.add(follower);
-    if (snapshots
-        .exports()
-        .map(exports -> exports.discard(meta))
-        .orElseGet(() -> snapshots.takeIfApplied(meta.position().index()))) {
+    if (source.discard(meta)) {
       context
           .peerEventLog()
           .log(
@@ -254,7 +248,9 @@ public final class LeaderSnapshots {
    * follower's progress.
    */
   double progress(PeerId follower) {
-    return senders.containsKey(follower) && !hasDataOnDisk() ? senders.get(follower).progress() : 0;
+    return senders.containsKey(follower) && !source.lacksData()
+        ? senders.get(follower).progress()
+        : 0;
   }
 
   /**
@@ -272,10 +268,10 @@ public final class LeaderSnapshots {
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
     if (sender == null) {
-      return awaitingExport.containsKey(follower) && snapshots.exports().get().isExporting();
+      return awaitingSource.containsKey(follower) && source.isWriting();
     }
     var resendAfter = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
-    var hasProblem = hasDataOnDisk() && sender.ticksWithoutReply() > 2 * resendAfter;
+    var hasProblem = source.lacksData() && sender.ticksWithoutReply() > 2 * resendAfter;
     return pendingReads.getOrDefault(sender.transfer(), 0) > 0
         || (sender.progress() == 1 || copying.contains(follower)) && !hasProblem;
   }
@@ -301,8 +297,8 @@ public final class LeaderSnapshots {
     var followers = List.copyOf(toRestart);
     toRestart.clear();
     followers.forEach(this::begin);
-    List.copyOf(awaitingExport.keySet()).forEach(this::begin);
-    snapshots.exports().ifPresent(exports -> beingSent().forEach(exports::keepForTransfer));
+    List.copyOf(awaitingSource.keySet()).forEach(this::begin);
+    senders.values().forEach(sender -> source.keepForTransfer(sender.meta()));
     copying.forEach(this::offerNewest);
     senders.forEach((follower, sender) -> {
       // Resend nothing while chunks of this transfer are still being read from disk, because a
@@ -331,7 +327,7 @@ public final class LeaderSnapshots {
 
   void end(PeerId follower) {
     toRestart.remove(follower);
-    awaitingExport.remove(follower);
+    awaitingSource.remove(follower);
     copying.remove(follower);
     var sender = senders.remove(follower);
     if (sender != null) {

@@ -101,7 +101,7 @@ public final class Replicator {
 
   private static Policy deferralPolicy(PeerContext context) {
     var forced = context.settings().limits().quorumFirst();
-    if (forced.orElse(context.copiedState().isPresent())) {
+    if (forced.orElse(context.isWriteThrough())) {
       return Policy.UNTIL_HEARTBEAT;
     }
     // With ManualTime, deferred entries would wait until the test advances the clock.

@@ -8,7 +8,6 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
-import io.pekkoraft.internal.core.raft.persistence.StoredState;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.protocol.NodeUpgrade;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
@@ -94,14 +93,9 @@ public final class PeerContext {
     return setup.diskState();
   }
 
-  /** Returns the {@link #diskState} of a replica of the event store. */
-  public Optional<DiskState.Copied> copiedState() {
-    return setup.copiedState();
-  }
-
-  /** Returns the {@link #diskState} of a {@code DiskStateMachine}. */
-  Optional<StoredState> storedState() {
-    return setup.stored();
+  /** See {@link DiskState#isWriteThrough}. */
+  public boolean isWriteThrough() {
+    return diskState().filter(DiskState::isWriteThrough).isPresent();
   }
 
   /**
@@ -115,10 +109,10 @@ public final class PeerContext {
   /**
    * Returns whether the state machine keeps its data on a disk that counts as nearly full, because
    * its free space has fallen below the amount that the node keeps in reserve; see {@link
-   * DiskState.Copied#spareBytes}.
+   * DiskState#spareBytes}.
    */
   public boolean isDiskFull() {
-    return copiedState().filter(disk -> disk.spareBytes() < 0).isPresent();
+    return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
   }
 
   /**

@@ -10,9 +10,7 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
-import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.core.raft.persistence.StoredState;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
@@ -39,7 +37,8 @@ import java.util.random.RandomGenerator;
  *     snapshots)
  * @param codec serializes and deserializes the state machine's commands
  * @param format how the state machine's state is written to snapshots
- * @param stored present for a {@code DiskStateMachine}
+ * @param diskState the data that the state machine keeps on disk, or empty if the whole state is in
+ *     memory
  * @param persistence starts the child actor that stores the persistent state
  */
 public record PeerSetup(
@@ -50,7 +49,7 @@ public record PeerSetup(
     StateMachine<?> machine,
     CommandCodec codec,
     SnapshotFormat<?> format,
-    Optional<StoredState> stored,
+    Optional<DiskState> diskState,
     PeerPersistence.Factory persistence,
     PeerEnvironment environment) {
   public PeerSetup {
@@ -60,23 +59,11 @@ public record PeerSetup(
     }
   }
 
-  /**
-   * Returns the data that the state machine keeps on disk, or empty if the whole state is in
-   * memory.
-   */
-  public Optional<DiskState> diskState() {
-    return stored.<DiskState>map(it -> it).or(this::copiedState);
-  }
-
-  /** See {@link Applier#isChangedInPlace}. A {@code DiskMap} is immutable, but has to be frozen. */
+  /** See {@link Applier#isChangedInPlace}. A state on disk is immutable, but has to be frozen. */
   @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
   public boolean isChangedInPlace(Object machineState) {
-    return stored.isEmpty()
+    return diskState.isEmpty()
         && Applier.isChangedInPlace((SnapshotFormat<Object>) format, machineState);
-  }
-
-  Optional<DiskState.Copied> copiedState() {
-    return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
   }
 
   public HandlerMode handlerMode() {

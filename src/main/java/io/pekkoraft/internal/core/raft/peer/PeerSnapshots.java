@@ -11,7 +11,6 @@ import io.pekkoraft.internal.core.common.settings.SnapshotPolicy.AppliedEntries;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
-import io.pekkoraft.internal.core.raft.persistence.StoredState;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
@@ -62,7 +61,7 @@ public final class PeerSnapshots {
   private final ApplyRetry applyRetry;
   private final StateTrust trust;
   private final SnapshotWorkers workers;
-  private final Optional<SnapshotExports> exports;
+  private final SnapshotSource source;
   private Optional<SnapshotMeta> inEffect;
 
   /**
@@ -136,8 +135,11 @@ public final class PeerSnapshots {
     this.applyRetry = applyRetry;
     this.trust = trust;
     this.workers = workers;
-    this.exports =
-        workers.exporter().map(it -> new SnapshotExports(context, state, applier, trust, it));
+    this.source =
+        workers
+            .exporter()
+            .<SnapshotSource>map(it -> new SnapshotExports(context, state, applier, trust, it))
+            .orElseGet(InEffect::new);
     this.inEffect = recovered;
     accountForState();
   }
@@ -155,9 +157,25 @@ public final class PeerSnapshots {
     return workers;
   }
 
-  /** Returns the exports of a {@code DiskStateMachine}, or empty for any other state machine. */
-  public Optional<SnapshotExports> exports() {
-    return exports;
+  public SnapshotSource source() {
+    return source;
+  }
+
+  private final class InEffect implements SnapshotSource {
+    @Override
+    public Optional<SnapshotMeta> including(LogIndex index) {
+      return inEffect;
+    }
+
+    @Override
+    public boolean discard(SnapshotMeta unreadable) {
+      return takeIfApplied(unreadable.position().index());
+    }
+
+    @Override
+    public boolean lacksData() {
+      return context.diskState().isPresent();
+    }
   }
 
   public Optional<Problem> failure() {
@@ -172,7 +190,7 @@ public final class PeerSnapshots {
                 Problem.of(
                     Problem.Kind.SNAPSHOT_FAILED,
                     "could not take a snapshot, so its log grows: " + reason)))
-        .or(() -> exports.flatMap(SnapshotExports::problem));
+        .or(source::problem);
   }
 
   private LogIndex lastIncludedIndex() {
@@ -211,14 +229,9 @@ public final class PeerSnapshots {
     limitUnflushed();
   }
 
-  private boolean needsFlush(StoredState stored) {
-    return stored.needsStore(applier.machineState())
-        || stored.unflushedBytes(applier.machineState()) >= flushBytes();
-  }
-
   /**
-   * Returns the size of the changes in memory at which a {@code DiskStateMachine} is flushed:
-   * normally 8 MiB, but more if each snapshot has to write many sessions or timers.
+   * Returns the size of the changes in memory at which a state on disk is flushed: normally 8 MiB,
+   * but more if each snapshot has to write many sessions or timers.
    */
   private long flushBytes() {
     return Math.max(1, Math.min(maxLogBytes() / 16, context.memory().available() / 6));
@@ -226,11 +239,9 @@ public final class PeerSnapshots {
 
   /** Accounts for the changes in memory, and pauses while the store is slower than the commands. */
   private void limitUnflushed() {
-    if (context.storedState().isPresent()) {
-      var stored = context.storedState().get();
-      var bytes = stored.unflushedBytes(applier.machineState());
-      state.setUnflushedBytes(bytes);
-      stored.setLagging(taking && bytes / 3 > flushBytes());
+    if (context.diskState().isPresent()) {
+      var limit = taking ? 3 * flushBytes() : Long.MAX_VALUE;
+      state.setUnflushedBytes(context.diskState().get().track(applier.machineState(), limit));
     }
   }
 
@@ -242,7 +253,10 @@ public final class PeerSnapshots {
   private boolean isUrgent() {
     return needsFormerRules()
         || wantedThrough.isAfter(lastIncludedIndex())
-        || context.storedState().filter(this::needsFlush).isPresent();
+        || context
+            .diskState()
+            .filter(it -> it.needsSnapshot(applier.machineState(), flushBytes()))
+            .isPresent();
   }
 
   private SnapshotPolicy.Sizes sizes() {
@@ -279,7 +293,7 @@ public final class PeerSnapshots {
    * meantime, the snapshot might not include all of them.
    */
   void unloadApplied() {
-    if (!taking && context.copiedState().isPresent()) {
+    if (!taking && context.isWriteThrough()) {
       state
           .log()
           .unloadOlderHalf(
@@ -624,7 +638,7 @@ public final class PeerSnapshots {
     }
     trust.endReplay();
     installedCount++;
-    exports.ifPresent(SnapshotExports::onStateReplaced);
+    source.onStateReplaced();
     applier.restore(loaded.at(meta.position()));
     state.install(meta);
     state.continueClock(loaded.runtime().stamp());
@@ -673,7 +687,7 @@ public final class PeerSnapshots {
    */
   public void abandon(SnapshotMeta received) {
     // Only an import has an id of its own. Any other snapshot may equal one that is needed.
-    if (exports.isPresent()) {
+    if (workers.exporter().isPresent()) {
       workers.writer().tell(new SnapshotWriter.Abandon(received.id()));
       keepOnly(List.of());
     }

@@ -448,10 +448,12 @@ public final class PeerState {
     requestFlush.run();
   }
 
-  /** Records the heap that the changes of a {@code DiskStateMachine} hold until a snapshot. */
+  /** Records the heap that the changes of a state on disk hold until a snapshot. */
   void setUnflushedBytes(long bytes) {
-    unflushedBytes = bytes;
-    updateMemoryAccount();
+    if (bytes != unflushedBytes) {
+      unflushedBytes = bytes;
+      updateMemoryAccount();
+    }
   }
 
   void updateMemoryAccount() {

@@ -159,7 +159,7 @@ public final class ReadReplies {
     }
     isBatchPending = true;
     if (applier.isStateImmutable()
-        || (context.storedState().isPresent() && applier.allowsConcurrentQueries())) {
+        || (context.diskState().isPresent() && applier.allowsConcurrentQueries())) {
       startBatch(applier.handlers().queries());
     } else {
       applier.whenIdle(() -> startBatch(applier.handlers().commands()));
@@ -171,8 +171,9 @@ public final class ReadReplies {
     var batch = new QueryBatch(waiting, waitingSinceNanos);
     waiting = new ArrayList<>();
     running = Optional.of(batch);
-    // Freezing a DiskMap does not block, and keeps it readable while later changes are flushed.
-    var isFrozen = context.storedState().isPresent();
+    // Freezing a state on disk does not block, and keeps it readable while later changes are
+    // flushed.
+    var isFrozen = context.diskState().isPresent();
     var from = isFrozen ? context.format().freeze(applier.machineState()) : applier.machineState();
     var index = applier.lastApplied();
     actor.run(
@@ -230,7 +231,7 @@ public final class ReadReplies {
       return true;
     } catch (RaftException failure) {
       // A peer that stops interrupts the handler, and another peer can answer the read.
-      var isClosed = context.storedState().filter(it -> it.isClosed(from)).isPresent();
+      var isClosed = context.diskState().filter(it -> it.isClosed(from)).isPresent();
       refuse(read, applier.handlers().isCancelled() || isClosed ? stopping() : failure);
       return false;
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.NullMarked;
  * becomes the snapshot in effect.
  */
 @NullMarked
-public final class SnapshotExports {
+final class SnapshotExports implements SnapshotSource {
   private static final DeleteExports DELETE = new DeleteExports();
   private static final Duration KEPT_AFTER_TRANSFER = Duration.ofMinutes(1);
 
@@ -79,10 +79,7 @@ public final class SnapshotExports {
     this.exporter = exporter;
   }
 
-  /**
-   * Returns an export that includes the applied entry at {@code index}. If there is none, starts to
-   * write one if possible, so that a later call can succeed.
-   */
+  @Override
   public Optional<SnapshotMeta> including(LogIndex index) {
     Optional<SnapshotMeta> found = newest.filter(it -> it.position().index().isAtLeast(index));
     found.ifPresent(this::keepForTransfer);
@@ -92,7 +89,7 @@ public final class SnapshotExports {
     return found;
   }
 
-  /** Postpones the deletion of an export that is being sent. */
+  @Override
   public void keepForTransfer(SnapshotMeta export) {
     keep(export, KEPT_AFTER_TRANSFER.toNanos());
   }
@@ -101,7 +98,7 @@ public final class SnapshotExports {
     keptUntil.merge(export.id(), context.nanoTime() + nanos, (a, b) -> a - b > 0 ? a : b);
   }
 
-  /** Stops offering an export that cannot be read. Returns false if a newer one exists. */
+  @Override
   public boolean discard(SnapshotMeta export) {
     boolean isNewest = newest.equals(Optional.of(export));
     if (isNewest) {
@@ -110,7 +107,8 @@ public final class SnapshotExports {
     return isNewest;
   }
 
-  void onStateReplaced() {
+  @Override
+  public void onStateReplaced() {
     isReplaced = isExporting;
     // A backup reads the newest file, which must not hold a state that a repair has replaced.
     newest = Optional.empty();
@@ -120,7 +118,8 @@ public final class SnapshotExports {
     }
   }
 
-  public boolean isExporting() {
+  @Override
+  public boolean isWriting() {
     return isExporting;
   }
 
@@ -136,7 +135,8 @@ public final class SnapshotExports {
   }
 
   /** Returns the failure of the last export for as long as a follower keeps asking for one. */
-  Optional<Problem> problem() {
+  @Override
+  public Optional<Problem> problem() {
     return failure
         .filter(_ -> isExporting || hasFailedWithin(2))
         .map(it ->
@@ -163,6 +163,7 @@ public final class SnapshotExports {
             captured, ConfigurationFormat.encode(state.groupId(), members)));
   }
 
+  @Override
   public void handle(ExportMessage message) {
     switch (message) {
       case ExportForBackup request -> {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.peer;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.persistence.CancellationFlag;
+import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotExporter;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
@@ -19,7 +20,8 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * The child actors of a peer (one member of a Raft group) that read and write snapshots. These
  * actors perform blocking I/O, so they run on a separate dispatcher.
  *
- * @param exporter present for a {@code DiskStateMachine}, whose {@code reader} reads the exports
+ * @param exporter present if the state {@linkplain DiskState#isExported is exported}. The {@code
+ *     reader} then reads the exports
  * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
  */
 public record SnapshotWorkers(
@@ -48,14 +50,14 @@ public record SnapshotWorkers(
                 self.narrow()),
             "snapshot-writer",
             dispatcher);
+    var exported = setup.diskState().filter(DiskState::isExported);
     Supplier<SnapshotStorage> sent =
-        setup.stored().isEmpty() ? storage : () -> ((PeerFiles) storage.get()).states().exports();
+        exported.isEmpty() ? storage : () -> ((PeerFiles) storage.get()).states().exports();
     var reader =
         context.spawn(SnapshotReader.create(sent, self.narrow()), "snapshot-reader", dispatcher);
     var exporter =
-        setup
-            .stored()
-            .map(_ -> SnapshotExporter.create(sent, format, cancellationFlag, self.narrow()))
+        exported
+            .map(it -> SnapshotExporter.create(sent, it, format, cancellationFlag, self.narrow()))
             .map(behavior -> context.spawn(behavior, "snapshot-exporter", dispatcher));
     exporter.ifPresent(context::watch);
     context.watch(writer);

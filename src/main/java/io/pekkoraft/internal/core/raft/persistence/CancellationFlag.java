@@ -24,7 +24,7 @@ public final class CancellationFlag {
     return isCancelled;
   }
 
-  private void throwIfCancelled() throws IOException {
+  void throwIfCancelled() throws IOException {
     if (isCancelled) {
       throw new IOException(
           "Reading or writing the snapshot was cancelled, because the peer has stopped.");

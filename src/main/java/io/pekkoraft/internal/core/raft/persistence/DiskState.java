@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A peer's interface to the data that its state machine keeps on disk, outside the in-memory state
- * object. For example, a replica of the event store (the library's replicated storage for Pekko
- * Persistence) keeps its events in a RocksDB database. An instance serves one peer from the time
+ * The contract between a peer and the data that its state machine keeps on disk, outside the state
+ * object (thesis §5.2). A replica of the event store and the {@link StoredState} of an
+ * application's {@code DiskStateMachine} implement it. An instance serves one peer from the time
  * the peer starts until it stops.
  *
- * <p>Taking a snapshot makes the data durable instead of writing it. The event store's data is
- * {@link Copied} between nodes. An application's {@code DiskStateMachine} has a {@link
- * StoredState}, which the leader exports on demand.
+ * <p>A snapshot of such a state machine lacks the data. Taking the snapshot makes the data durable,
+ * and loading it opens the data. {@link #open} returns these blocking operations. All other methods
+ * must not block, and run on the peer's thread unless they say otherwise.
  */
 public interface DiskState {
   /**
@@ -81,13 +81,23 @@ public interface DiskState {
     }
   }
 
-  // Methods that do not block.
+  /** Returns the blocking operations, for the peer's {@link SnapshotWriter}. This method blocks. */
+  StateSnapshots open(StateSnapshots.Environment environment) throws IOException;
 
   /** Called before the peer applies its first entry. */
   void start(GroupId group, Listener listener);
 
   /** Called when the peer stops. */
   void stop();
+
+  // Applying entries.
+
+  /**
+   * Returns true if the commands are the library's own batches of writes, which reach the disk as
+   * they are applied. The data may then be ahead of the snapshot, and neither a replay nor another
+   * snapshot can undo an entry.
+   */
+  boolean isWriteThrough();
 
   /**
    * Returns true if so many changes are waiting to be written to disk that the peer must pause
@@ -96,57 +106,80 @@ public interface DiskState {
   boolean isLagging();
 
   /**
-   * Data that the state machine writes itself, and that is copied between nodes outside Raft.
+   * Reports the current state, and returns the heap in bytes that a snapshot of it would free.
    *
-   * <p>A snapshot of such a state machine contains only the state object, and guarantees that the
-   * data on disk is at least as recent as that object. A follower therefore cannot install a
-   * leader's snapshot while its own data is {@link Behind}. Instead, the follower requests a
-   * <em>copy</em> of the data from another node, which is transferred outside of Raft. The leader
-   * keeps offering snapshots in the meantime, and the follower installs one of these snapshots once
-   * the copy has caught up.
-   *
-   * <p>The data on disk is always allowed to be more recent than the state object, because the data
-   * results from committed entries only. In that case the state machine ignores the changes that
-   * are already on disk.
+   * @param maxBytes the result above which the data {@linkplain #isLagging is lagging}
    */
-  interface Copied extends DiskState {
-    /**
-     * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
-     * negative if the disk is nearly full, and {@code Long.MAX_VALUE} if the free space is not
-     * measured.
-     */
-    long spareBytes();
+  default long track(Object machineState, long maxBytes) {
+    return 0;
+  }
 
-    /**
-     * Called on a leader to start or stop rejecting the application's writes that add data. Such
-     * writes are rejected while a voter's disk is nearly full and the available voters with free
-     * space do not form a quorum. Other writes, such as deletions, are still accepted.
-     *
-     * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
-     *     again
-     */
-    void refuseWrites(Set<PeerId> fullVoters);
+  /** Returns true if the changes in memory need a snapshot now, at the latest at {@code bytes}. */
+  default boolean needsSnapshot(Object machineState, long bytes) {
+    return false;
+  }
 
-    /**
-     * Requests that the data be copied from another node until it is at least as recent as the last
-     * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot
-     * that the follower cannot install until it has the data. A copy that is already in progress
-     * continues.
-     *
-     * @param leader the source for a new copy. A copy that is in progress switches to {@code
-     *     leader} only after giving up on its current source
-     */
-    void requestCopy(PeerId leader);
+  /** Returns true if the peer has stopped or replaced {@code machineState}. Thread-safe. */
+  default boolean isClosed(Object machineState) {
+    return false;
+  }
 
-    /**
-     * Returns the progress of the current copy, or empty if no copy is in progress or the copy has
-     * caught up with its source.
-     */
-    Optional<CopyProgress> copyProgress();
+  // Disk space.
 
-    // Methods that block.
+  /**
+   * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
+   * negative if the disk is nearly full, and {@code Long.MAX_VALUE} if the free space is not
+   * measured.
+   */
+  long spareBytes();
 
-    /** Makes the changes of all entries that have been applied or copied durable. */
-    void flush();
+  /**
+   * Called on a leader to start or stop rejecting the application's writes that add data. Such
+   * writes are rejected while a voter's disk is nearly full and the available voters with free
+   * space do not form a quorum. Other writes, such as deletions, are still accepted.
+   *
+   * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
+   *     again
+   */
+  void refuseWrites(Set<PeerId> fullVoters);
+
+  /** Returns why the leader must reject commands, unless their proposer rejects the writes. */
+  default Optional<String> commandRefusal() {
+    return Optional.empty();
+  }
+
+  /**
+   * Throws a {@code SnapshotException} if a transfer must not write another {@code bytes} to the
+   * disk. Thread-safe.
+   */
+  default void requireRoom(long bytes) {}
+
+  // Transferring the data to another peer.
+
+  /**
+   * Returns true if a leader sends the data in an <em>export</em>: a snapshot with the whole state,
+   * which it writes on demand. Otherwise the leader sends its ordinary snapshot. A follower whose
+   * data is {@link Behind} that snapshot then requests a <em>copy</em> of the data, which is
+   * transferred outside Raft, and installs one of the leader's later offers.
+   */
+  boolean isExported();
+
+  /**
+   * Requests that the data be copied from another node until it is at least as recent as the last
+   * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot that
+   * the follower cannot install until it has the data. A copy that is already in progress
+   * continues.
+   *
+   * @param leader the source for a new copy. A copy that is in progress switches to {@code leader}
+   *     only after giving up on its current source
+   */
+  default void requestCopy(PeerId leader) {}
+
+  /**
+   * Returns the progress of the current copy, or empty if no copy is in progress or the copy has
+   * caught up with its source.
+   */
+  default Optional<CopyProgress> copyProgress() {
+    return Optional.empty();
   }
 }

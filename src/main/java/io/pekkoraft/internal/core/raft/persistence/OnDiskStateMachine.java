@@ -16,14 +16,11 @@ public interface OnDiskStateMachine {
   /**
    * Informs the state machine which peer runs it. Called once, normally when the peer starts. Must
    * not block.
+   *
+   * @return the interface to the peer's data on disk, or empty if the whole state is in the state
+   *     object
    */
-  void attach(ActorSystem<?> system, String group, PeerId peer);
-
-  /**
-   * Returns the interface to the peer's data on disk, or empty if the whole state is in the state
-   * object.
-   */
-  Optional<DiskState.Copied> diskState();
+  Optional<DiskState> attach(ActorSystem<?> system, String group, PeerId peer);
 
   /** Returns the format of the {@code DiskStateMachine} that this machine wraps, if any. */
   default Optional<DiskFormat<?>> diskFormat(Serialization serialization) {

@@ -10,7 +10,9 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Collection;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class SnapshotExporter extends AbstractBehavior<SnapshotExporter.Command> {
   private final Supplier<SnapshotStorage> exports;
+  private final DiskState disk;
   private final SnapshotFormat<Object> format;
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
@@ -45,11 +48,13 @@ public final class SnapshotExporter extends AbstractBehavior<SnapshotExporter.Co
   private SnapshotExporter(
       ActorContext<Command> context,
       Supplier<SnapshotStorage> exports,
+      DiskState disk,
       SnapshotFormat<Object> format,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     super(context);
     this.exports = exports;
+    this.disk = disk;
     this.format = format;
     this.cancellationFlag = cancellationFlag;
     this.peer = peer;
@@ -57,11 +62,12 @@ public final class SnapshotExporter extends AbstractBehavior<SnapshotExporter.Co
 
   public static Behavior<Command> create(
       Supplier<SnapshotStorage> exports,
+      DiskState disk,
       SnapshotFormat<Object> format,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     return Behaviors.setup(
-        context -> new SnapshotExporter(context, exports, format, cancellationFlag, peer));
+        context -> new SnapshotExporter(context, exports, disk, format, cancellationFlag, peer));
   }
 
   @Override
@@ -75,7 +81,7 @@ public final class SnapshotExporter extends AbstractBehavior<SnapshotExporter.Co
   private Behavior<Command> onExport(Export export) {
     CapturedState state = export.state();
     try (var file = exports.get().write(state.position(), export.configuration())) {
-      SnapshotContent.write(state, format, cancellationFlag.wrap(new SnapshotOutputStream(file)));
+      SnapshotContent.write(state, format, cancellationFlag.wrap(whileRoomRemains(file)));
       peer.tell(new Exported(file.commit()));
     } catch (IOException | RuntimeException e) {
       peer.tell(new NotExported(state.position(), SnapshotException.reason(e)));
@@ -83,6 +89,17 @@ public final class SnapshotExporter extends AbstractBehavior<SnapshotExporter.Co
       format.release(state.machineState());
     }
     return this;
+  }
+
+  /** An export that filled the disk would make the writes of the state and of the log fail. */
+  private OutputStream whileRoomRemains(SnapshotStorage.NewSnapshot file) {
+    return new FilterOutputStream(new SnapshotOutputStream(file)) {
+      @Override
+      public void write(byte[] array, int offset, int length) throws IOException {
+        disk.requireRoom(length);
+        out.write(array, offset, length);
+      }
+    };
   }
 
   private Behavior<Command> onRetain(Retain retain) {

@@ -23,7 +23,6 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Opened;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Received;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Restorable;
-import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
@@ -31,7 +30,6 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
-import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
@@ -42,6 +40,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -63,9 +62,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final String peerName;
   private final Supplier<SnapshotStorage> storageSupplier;
   private final SnapshotFormat<Object> format;
-  private final int supportedVersion;
-  private final Optional<DiskState.Copied> diskState;
-  private final Optional<StoredSnapshots> stored;
+
+  private final Optional<DiskState> diskState;
+  private final StateSnapshots snapshots;
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
   private Optional<SnapshotStorage> openedStorage = Optional.empty();
@@ -146,6 +145,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /** Keeps a copy of the snapshot of a quarantined state that is about to be deleted. */
   public record KeepAside(SnapshotId id) implements Command {}
 
+  private record Maintain() implements Command, DeadLetterSuppression {}
+
   private SnapshotWriter(
       ActorContext<Command> context,
       String peerName,
@@ -160,25 +161,25 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     this.peerName = peerName;
     this.storageSupplier = storageSupplier;
     this.format = format;
-    this.supportedVersion = supportedVersion;
-    this.diskState =
-        diskState.filter(DiskState.Copied.class::isInstance).map(DiskState.Copied.class::cast);
+    this.diskState = diskState;
     this.cancellationFlag = cancellationFlag;
     this.peer = peer;
-    this.stored =
-        diskState.orElse(null) instanceof StoredState state
-            ? Optional.of(openStored(state))
-            : Optional.empty();
-  }
-
-  private StoredSnapshots openStored(StoredState state) throws IOException {
+    var ofObject = new ObjectSnapshots(supportedVersion);
+    var environment =
+        new StateSnapshots.Environment(
+            ofObject,
+            this::storage,
+            supportedVersion,
+            cancellationFlag,
+            text -> context.getLog().warn("{} {}", peerName, text));
     try {
-      return new StoredSnapshots(state, (PeerFiles) storage(), supportedVersion, cancellationFlag);
+      this.snapshots = diskState.isPresent() ? diskState.get().open(environment) : ofObject;
     } catch (IOException | RuntimeException e) {
       // An actor that fails to start receives no PostStop.
       openedStorage.ifPresent(SnapshotStorage::close);
       throw e;
     }
+    onMaintain(new Maintain());
   }
 
   /**
@@ -225,6 +226,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
         .onMessage(SaveFingerprint.class, this::onSaveFingerprint)
         .onMessage(LoadFingerprint.class, load -> onLoadFingerprint())
         .onMessage(KeepAside.class, this::onKeepAside)
+        .onMessage(Maintain.class, this::onMaintain)
         .onSignal(PostStop.class, stop -> onStop())
         .build();
   }
@@ -236,6 +238,13 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return openedStorage.get();
   }
 
+  private Behavior<Command> onMaintain(Maintain next) {
+    snapshots
+        .maintain()
+        .ifPresent(it -> getContext().scheduleOnce(it, getContext().getSelf(), next));
+    return this;
+  }
+
   private Behavior<Command> onLoad(Load load) {
     // Open the directory outside the try block, so that an unusable directory fails the peer. The
     // peer could not receive a replacement snapshot in such a directory either.
@@ -243,7 +252,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     var id = load.meta().id();
     Loaded loaded;
     try {
-      loaded = load(load.meta());
+      loaded = snapshots.load(load.meta());
     } catch (IOException | RuntimeException e) {
       var reason = "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e);
       if (ExceptionCauses.of(e).stream().anyMatch(DiskState.Unavailable.class::isInstance)) {
@@ -263,23 +272,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  private Loaded load(SnapshotMeta meta) throws IOException {
-    return stored.isPresent() ? stored.get().load(meta) : new Loaded(meta, read(meta.id()));
-  }
-
-  private State read(SnapshotId id) throws IOException {
-    try (var reading = storage().read(id)) {
-      return SnapshotContent.read(
-          format, supportedVersion, cancellationFlag.wrap(new SnapshotInputStream(reading)));
-    }
-  }
-
   private Behavior<Command> onTake(Take take) {
     var position = take.state().position();
     try {
-      var meta =
-          stored.isPresent() ? stored.get().take(take.state(), take.configuration()) : take(take);
-      peer.tell(new Taken(recordAsNew(meta)));
+      peer.tell(new Taken(recordAsNew(snapshots.take(take.state(), take.configuration()))));
     } catch (IOException | RuntimeException e) {
       peer.tell(new NotTaken(position, SnapshotException.reason(e)));
     } finally {
@@ -288,13 +284,30 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  private SnapshotMeta take(Take take) throws IOException {
-    try (var writing = storage().write(take.state().position(), take.configuration())) {
-      write(take.state(), writing);
-      diskState.ifPresent(DiskState.Copied::flush);
-      var meta = writing.commit();
-      verify(meta.id(), take.state().machineState());
-      return meta;
+  /** The snapshots that hold the state object, in the state machine's format. */
+  private final class ObjectSnapshots implements StateSnapshots {
+    private final int supportedVersion;
+
+    ObjectSnapshots(int supportedVersion) {
+      this.supportedVersion = supportedVersion;
+    }
+
+    @Override
+    public Loaded load(SnapshotMeta meta) throws IOException {
+      try (var reading = storage().read(meta.id())) {
+        var content = cancellationFlag.wrap(new SnapshotInputStream(reading));
+        return new Loaded(meta, SnapshotContent.read(format, supportedVersion, content));
+      }
+    }
+
+    @Override
+    public SnapshotMeta take(CapturedState state, Bytes configuration) throws IOException {
+      try (var writing = storage().write(state.position(), configuration)) {
+        write(state, writing);
+        var meta = writing.commit();
+        verify(meta.id(), state.machineState());
+        return meta;
+      }
     }
   }
 
@@ -431,7 +444,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private Behavior<Command> onKeepAside(KeepAside keep) {
     // Let the next Retain delete the original, although its replacement may have the same index.
     newSnapshots.remove(keep.id());
-    stored.ifPresent(it -> it.keepAside(keep.id()));
+    snapshots.keepAside(keep.id());
     try {
       storage().keepAside(keep.id());
     } catch (SnapshotException e) {
@@ -447,6 +460,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try {
       var file = storage().receive(open.meta());
       receiving = Optional.of(file);
+      // The rest of the file and the state that is imported from it are on the disk together.
+      diskState.ifPresent(disk -> disk.requireRoom(2 * open.meta().length() - file.nextOffset()));
       peer.tell(new Opened(open.attempt(), file.nextOffset()));
     } catch (RuntimeException e) {
       closeReceiving();
@@ -478,14 +493,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       var meta = receiving.get().commit();
       closeReceiving();
       // Read the snapshot before reporting it, so that the peer never uses an unreadable snapshot.
-      var loaded = load(meta);
-      if (diskState.isPresent()) {
-        // A snapshot does not contain the state machine's on-disk data, which is copied from
-        // another node separately if necessary. The read above has thrown DiskState.Behind unless
-        // the local data is at least as recent as the snapshot. Make that data durable before the
-        // peer installs the snapshot, because a restart from the snapshot relies on it.
-        diskState.get().flush();
-      }
+      var loaded = snapshots.receive(meta);
       peer.tell(new Received(finish.attempt(), recordAsNew(loaded.meta()), loaded.state()));
     } catch (DiskState.Behind e) {
       peer.tell(new DataBehind(finish.attempt()));
@@ -524,9 +532,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     neededIds.addAll(newSnapshots);
     try {
       storage().retain(neededIds);
-      if (stored.isPresent()) {
-        stored.get().retain(neededIds);
-      }
+      snapshots.retain(neededIds);
     } catch (IOException | RuntimeException e) {
       getContext()
           .getLog()
@@ -549,9 +555,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   private Behavior<Command> onStop() {
     try {
-      if (stored.isPresent()) {
-        stored.get().close();
-      }
+      snapshots.close();
     } catch (IOException e) {
       getContext().getLog().warn("{} could not close its state: {}", peerName, e.getMessage());
     }

@@ -6,9 +6,11 @@ import io.pekkoraft.internal.core.common.disk.KeyValueStore;
 import io.pekkoraft.internal.core.common.disk.LayeredMap;
 import io.pekkoraft.internal.core.common.disk.MapStore;
 import io.pekkoraft.internal.core.common.disk.MapStream;
+import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Metadata;
 import io.pekkoraft.internal.core.raft.snapshotfile.StateStorage;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -81,6 +83,45 @@ final class StoreDirectories {
     return Optional.of(store);
   }
 
+  /** Returns what the last flush of each readable store has recorded, the newest store first. */
+  SortedMap<Long, Metadata> readMetadata() throws IOException {
+    var all = new TreeMap<Long, Metadata>(Comparator.reverseOrder());
+    for (long number : numbers()) {
+      try {
+        var flushed = openExisting(number, GroupId.NONE).orElseThrow().content().flushed();
+        if (flushed.isPresent()) {
+          all.put(number, Metadata.decode(flushed.get().metadata()));
+        }
+      } catch (IOException _) {
+        // Another store may be the one that the caller needs.
+      } finally {
+        close(number);
+      }
+    }
+    return all;
+  }
+
+  Optional<Store> oldestOpen() {
+    return open.values().stream().findFirst();
+  }
+
+  /** Records, even across restarts, whether a store has to be verified before it is used. */
+  void setSuspect(long number, boolean isSuspect) throws IOException {
+    if (isSuspect) {
+      storage.create(markOf(number));
+    } else {
+      storage.delete(markOf(number));
+    }
+  }
+
+  boolean isSuspect(long number) throws IOException {
+    return storage.names().contains(markOf(number));
+  }
+
+  static String markOf(long number) {
+    return nameOf(number) + StateStorage.SUSPECT_SUFFIX;
+  }
+
   /** Returns the store of a map, and creates it for a map that has never been flushed. */
   Store storeOf(LayeredMap map, GroupId group) throws IOException {
     return map.store().isAttached()
@@ -146,6 +187,7 @@ final class StoreDirectories {
     } else {
       storage.delete(nameOf(number));
     }
+    setSuspect(number, false);
   }
 
   void close(long number) throws IOException {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.common.disk.DiskFormat;
 import io.pekkoraft.internal.core.common.disk.LayeredMap;
 import io.pekkoraft.internal.core.common.disk.MapStream;
 import io.pekkoraft.internal.core.common.disk.StoreLayout;
+import io.pekkoraft.internal.core.common.files.FreeSpace;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.persistence.StoreDirectories.Store;
 import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Metadata;
@@ -16,6 +17,8 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
+import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.snapshotfile.PeerFiles;
@@ -27,11 +30,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -47,13 +52,16 @@ import org.jspecify.annotations.NullMarked;
  * store, and replaced with a snapshot that refers to that store.
  */
 @NullMarked
-final class StoredSnapshots {
-  private final StoredState stored;
+final class StoredSnapshots implements StateSnapshots {
+  private static final Duration SPACE_INTERVAL = Duration.ofMillis(FreeSpace.INTERVAL_MILLIS);
+
   private final DiskFormat<Object> format;
   private final PeerFiles files;
   private final StoreDirectories stores;
-  private final int supportedVersion;
-  private final CancellationFlag cancellationFlag;
+  private final Environment environment;
+  private final FreeSpace space;
+  private final StoreScrub scrub;
+  private final Consumer<IOException> failPeer;
 
   /** The number of the store that each known snapshot needs. */
   private final SortedMap<SnapshotId, Long> storeNumbers = new TreeMap<>();
@@ -76,19 +84,25 @@ final class StoredSnapshots {
   }
 
   StoredSnapshots(
-      StoredState stored, PeerFiles files, int supportedVersion, CancellationFlag cancellationFlag)
+      DiskFormat<Object> format,
+      Environment environment,
+      FreeSpace space,
+      StoreScrub scrub,
+      Consumer<IOException> failPeer)
       throws IOException {
-    this.stored = stored;
-    this.format = stored.format();
-    this.files = files;
+    this.format = format;
+    this.environment = environment;
+    this.files = (PeerFiles) environment.storage().get();
     this.stores = new StoreDirectories(files.states(), format);
-    this.supportedVersion = supportedVersion;
-    this.cancellationFlag = cancellationFlag;
+    this.space = space;
+    this.scrub = scrub;
+    this.failPeer = failPeer;
   }
 
   // Taking a snapshot.
 
-  SnapshotMeta take(CapturedState state, Bytes configuration) throws IOException {
+  @Override
+  public SnapshotMeta take(CapturedState state, Bytes configuration) throws IOException {
     LayeredMap map = format.mapOf(state.machineState());
     if (hasFailed || (map.store().isAttached() && stores.find(map).isEmpty())) {
       throw new IOException("The store of the state has failed or has been replaced.");
@@ -102,7 +116,7 @@ final class StoredSnapshots {
       metadata = flush(store, state, configuration);
     } catch (IOException e) {
       hasFailed = true;
-      stored.fail(e);
+      failPeer.accept(e);
       Optional<Store> created = stores.find(map).filter(_ -> isFirstFlush);
       if (created.isPresent()) {
         // No snapshot names the store, and each restart would add another one to a full disk.
@@ -110,7 +124,7 @@ final class StoredSnapshots {
       }
       throw e;
     }
-    SnapshotMeta meta = writeFile(store, metadata);
+    SnapshotMeta meta = writeFile(store.number(), metadata);
     unnamed = Optional.empty();
     return meta;
   }
@@ -138,14 +152,14 @@ final class StoredSnapshots {
     return metadata;
   }
 
-  private SnapshotMeta writeFile(Store store, Metadata metadata) throws IOException {
+  private SnapshotMeta writeFile(long store, Metadata metadata) throws IOException {
     Bytes content = metadata.snapshot();
     // The peer discards its log for this snapshot, so the snapshot must be readable.
     SnapshotContent.skipHeader(streamOf(content));
     try (var file = files.write(metadata.position(), metadata.configuration())) {
       file.write(content.array(), content.offset(), content.size());
       SnapshotMeta meta = file.commit();
-      storeNumbers.put(meta.id(), store.number());
+      storeNumbers.put(meta.id(), store);
       return meta;
     }
   }
@@ -156,22 +170,52 @@ final class StoredSnapshots {
 
   // Loading a snapshot.
 
-  /**
-   * Returns the state of a committed snapshot, or a later state that its store holds.
-   *
-   * @return the state, and the snapshot that the peer has to put into effect for it
-   * @throws DiskState.Unavailable if a leader's snapshot must not replace the state
-   */
-  Loaded load(SnapshotMeta meta) throws IOException {
+  @Override
+  public Loaded load(SnapshotMeta meta) throws IOException {
+    try {
+      return receive(meta);
+    } catch (SnapshotException unreadable) {
+      SnapshotMeta rewritten = rewrite(meta).orElseThrow(() -> unreadable);
+      environment
+          .warnings()
+          .accept(
+              "has rewritten its snapshot from the copy in its store. Check this node's disk. The"
+                  + " former file was unusable: "
+                  + unreadable.getMessage());
+      return receive(rewritten);
+    }
+  }
+
+  /** Writes the file of a snapshot again, or that of a later one, if a store has its content. */
+  private Optional<SnapshotMeta> rewrite(SnapshotMeta lost) throws IOException {
+    GroupId group = ConfigurationFormat.groupOf(lost.configuration());
+    for (var store : stores.readMetadata().entrySet()) {
+      Metadata copy = store.getValue();
+      boolean isSame =
+          copy.position().equals(lost.position())
+              && Checksum.of(copy.snapshot()) == lost.checksum();
+      boolean isLater =
+          copy.position().index().isAfter(lost.position().index())
+              && ConfigurationFormat.groupOf(copy.configuration()).equals(group);
+      if (isSame || isLater) {
+        return Optional.of(writeFile(store.getKey(), copy));
+      }
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public Loaded receive(SnapshotMeta meta) throws IOException {
     State state;
     try (var file = files.read(meta.id())) {
-      state = read(cancellationFlag.wrap(new SnapshotInputStream(file)), in -> readMap(meta, in));
+      var content = environment.cancellationFlag().wrap(new SnapshotInputStream(file));
+      state = read(content, in -> readMap(meta, in));
     } catch (Superseded later) {
       var metadata = Metadata.decode(later.flushed.metadata());
       var map = LayeredMap.of(later.store.content(), later.flushed.sum());
       State laterState =
           withNotifications(read(streamOf(metadata.snapshot()), _ -> map), later.store);
-      return new Loaded(writeFile(later.store, metadata), laterState);
+      return new Loaded(writeFile(later.store.number(), metadata), laterState);
     }
     Store store = stores.find(format.mapOf(state.machineState())).orElseThrow();
     if (!store.isImported()) {
@@ -179,7 +223,7 @@ final class StoredSnapshots {
     }
     try {
       var metadata = flush(store, state.at(meta.position()), meta.configuration());
-      var replacement = new Loaded(writeFile(store, metadata), state);
+      var replacement = new Loaded(writeFile(store.number(), metadata), state);
       storeNumbers.put(meta.id(), store.number());
       return replacement;
     } catch (IOException | RuntimeException e) {
@@ -196,7 +240,8 @@ final class StoredSnapshots {
   }
 
   private State read(InputStream in, DiskFormat.MapReader reader) throws IOException {
-    return SnapshotContent.read(new Local(MapStream::write, reader), supportedVersion, in);
+    return SnapshotContent.read(
+        new Local(MapStream::write, reader), environment.supportedVersion(), in);
   }
 
   private LayeredMap readMap(SnapshotMeta meta, InputStream in) throws IOException {
@@ -219,10 +264,26 @@ final class StoredSnapshots {
     String location = stores.locationOf(reference.store());
     Optional<Store> store;
     Optional<StoreLayout.Flushed> flushed;
+    boolean isSuspect = stores.isSuspect(reference.store());
     try {
       store = stores.openExisting(reference.store(), reference.creator());
       flushed = store.isEmpty() ? Optional.empty() : store.get().content().flushed();
+      if (isSuspect && flushed.isPresent()) {
+        StoreScrub.verify(store.orElseThrow().content(), environment.cancellationFlag());
+        stores.setSuspect(reference.store(), false);
+      }
     } catch (IOException e) {
+      if (isSuspect) {
+        throw lost(
+            reference,
+            "is corrupt. "
+                + e.getMessage()
+                + " To use it nevertheless, delete the directory "
+                + StoreDirectories.markOf(reference.store())
+                + " next to it, and set pekko-raft."
+                + StoreScrub.INTERVAL
+                + " = off");
+      }
       throw new DiskState.Unavailable(
           "The state in "
               + location
@@ -270,14 +331,54 @@ final class StoredSnapshots {
         "The state in " + stores.locationOf(reference.store()) + " " + problem + ".");
   }
 
+  // Background work.
+
+  @Override
+  public Optional<Duration> maintain() {
+    space.update(files.states().volume());
+    return stores
+        .oldestOpen()
+        .filter(_ -> !hasFailed)
+        .flatMap(this::scrub)
+        .filter(delay -> delay.compareTo(SPACE_INTERVAL) < 0)
+        .or(() -> Optional.of(SPACE_INTERVAL));
+  }
+
+  /**
+   * A finding restarts the peer, which then verifies the reopened store before it answers anything.
+   * A temporary read error thus costs no data, and a corrupt store is replaced like a missing one.
+   */
+  private Optional<Duration> scrub(Store store) {
+    try {
+      return scrub.step(store.content());
+    } catch (IOException finding) {
+      try {
+        stores.setSuspect(store.number(), true);
+      } catch (IOException e) {
+        finding.addSuppressed(e);
+      }
+      String location = stores.locationOf(store.number());
+      failPeer.accept(
+          new IOException(
+              "The scrub has found damage in "
+                  + location
+                  + ". Check the disk. "
+                  + finding.getMessage(),
+              finding));
+      return Optional.empty();
+    }
+  }
+
   // Deleting stores.
 
-  void keepAside(SnapshotId id) {
+  @Override
+  public void keepAside(SnapshotId id) {
     Optional.ofNullable(storeNumbers.get(id)).ifPresent(stores::keepAside);
   }
 
   /** Deletes the stores that none of the snapshots needs, unless one of these is unreadable. */
-  void retain(Collection<SnapshotId> ids) throws IOException {
+  @Override
+  public void retain(Collection<SnapshotId> ids) throws IOException {
     storeNumbers.keySet().retainAll(ids);
     if (storeNumbers.keySet().containsAll(ids)) {
       var needed = new TreeSet<>(storeNumbers.values());
@@ -286,7 +387,8 @@ final class StoredSnapshots {
     }
   }
 
-  void close() throws IOException {
+  @Override
+  public void close() throws IOException {
     stores.close();
   }
 

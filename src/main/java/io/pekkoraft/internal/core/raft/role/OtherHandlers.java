@@ -76,9 +76,7 @@ final class OtherHandlers {
         // Snapshots.
         .onMessage(TakeSnapshot.class, role.stay(snapshots::request))
         .onMessage(SnapshotProgress.TakeResult.class, role.stay(snapshots::onTakeResult))
-        .onMessage(
-            SnapshotProgress.ExportMessage.class,
-            role.stay(message -> snapshots.exports().ifPresent(it -> it.handle(message))))
+        .onMessage(SnapshotProgress.ExportMessage.class, role.stay(snapshots.source()::handle))
         .onMessage(SnapshotProgress.Received.class, role.stay(it -> snapshots.abandon(it.meta())))
         .onMessage(SelfMessage.RenewSnapshot.class, role.stay(renew -> renewSnapshot(role)))
         .onMessage(SelfMessage.DiscardLog.class, role.stay(this::onDiscardLog))

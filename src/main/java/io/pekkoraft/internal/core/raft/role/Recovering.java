@@ -69,6 +69,11 @@ import org.apache.pekko.pattern.StatusReply;
  * </ul>
  */
 public final class Recovering extends AbstractBehavior<RaftMessage> {
+  private static final String SOLE_VOTER =
+      ". This peer is the only voter, so no other peer can repair or replace it. Restore a backup"
+          + " (`pekko-raft backup restore`). Without one, stop the node: `pekko-raft recover --data"
+          + " DIR --salvage-to NEW-DIR` shows what is left of the data, and copies it";
+
   private final TimerScheduler<RaftMessage> timers;
   private final PeerSetup setup;
   private final ActorRef<PeerPersistence.Command> persistence;
@@ -289,7 +294,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
         // After a restart, the peer tries to load the snapshot again.
-        return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
+        return onFailed("recovery", new SnapshotException(snapshotFailure.get() + SOLE_VOTER));
       }
       snapshotFailure.ifPresent(peer.state()::loseSnapshot);
       return new RoleTransitions(peer, journal).start();

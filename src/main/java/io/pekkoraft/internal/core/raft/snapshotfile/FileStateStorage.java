@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.snapshotfile;
 
 import io.pekkoraft.internal.core.common.disk.KeyValueStore;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FreeSpace;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,8 +29,18 @@ record FileStateStorage(Path directory, Function<Path, SnapshotStorage> snapshot
 
   @Override
   public KeyValueStore open(String name, KeyValueStore.Opener opener) throws IOException {
-    DataDirectory.create(directory.resolve(name));
+    create(name);
     return opener.open(directory.resolve(name).toAbsolutePath());
+  }
+
+  @Override
+  public void create(String name) throws IOException {
+    DataDirectory.create(directory.resolve(name));
+  }
+
+  @Override
+  public FreeSpace.Volume volume() {
+    return FreeSpace.Volume.of(directory);
   }
 
   @Override

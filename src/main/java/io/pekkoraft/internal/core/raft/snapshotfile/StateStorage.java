@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.snapshotfile;
 
 import io.pekkoraft.internal.core.common.disk.KeyValueStore;
+import io.pekkoraft.internal.core.common.files.FreeSpace;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.util.List;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.NullMarked;
 public interface StateStorage {
   /** The prefix of a store's name, which continues with the store's number. */
   String STORE_PREFIX = "state-";
+
+  /** The suffix of an empty directory that marks the store of that name as possibly corrupt. */
+  String SUSPECT_SUFFIX = ".suspect";
 
   /** The store that is being filled from a snapshot, and is useless after a crash. */
   String IMPORTING = "importing";
@@ -37,6 +41,9 @@ public interface StateStorage {
   /** Durably creates the directory if it is missing, and opens its store. */
   KeyValueStore open(String name, KeyValueStore.Opener opener) throws IOException;
 
+  /** Durably creates an empty directory, if it is missing. */
+  void create(String name) throws IOException;
+
   /** Durably renames the directory of a closed store. */
   void rename(String from, String to) throws IOException;
 
@@ -45,6 +52,9 @@ public interface StateStorage {
 
   /** Returns the location of a directory, for a message to an operator. */
   String locationOf(String name);
+
+  /** Measures the disk. */
+  FreeSpace.Volume volume();
 
   /** Returns the storage of the exports, which needs no closing. */
   SnapshotStorage exports();

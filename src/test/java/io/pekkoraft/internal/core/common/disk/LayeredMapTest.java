@@ -184,12 +184,35 @@ class LayeredMapTest {
     var current = map.put(A, A);
     flush(current);
     assertThatThrownBy(() -> released.get(A)).isInstanceOf(IllegalStateException.class);
+    assertThat(layersOf(map).store().takeSuspicion()).isFalse();
     store.closes.incrementAndGet();
     assertThatThrownBy(() -> current.get(B)).isInstanceOf(IOError.class);
+    assertThat(layersOf(map).store().takeSuspicion()).as("the scrub starts").isTrue();
     store.closes.set(0);
     var frozen = format.freeze(current);
     layersOf(map).store().close();
     assertThatThrownBy(() -> frozen.get(B)).hasMessageContaining("is closed");
+  }
+
+  @Test
+  @DisplayName("a stream that ends after one large value reads no other from the store")
+  void largeValues() throws IOException {
+    var keysRead = new ArrayList<byte[]>();
+    var map =
+        mapOn(
+            new FileStore(directory) {
+              @Override
+              protected void onScan(byte[] key) {
+                keysRead.add(key);
+              }
+            });
+    for (byte key = 0; key < 20; key++) {
+      map = map.put(new byte[] {key}, new byte[64 << 10]);
+    }
+    flush(map);
+    keysRead.clear();
+    assertThat(map.entries(ALL).findFirst()).isPresent();
+    assertThat(keysRead).hasSize(1);
   }
 
   @Test

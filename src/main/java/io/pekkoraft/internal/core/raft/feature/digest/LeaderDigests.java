@@ -113,7 +113,7 @@ public final class LeaderDigests implements PeerFeature {
   }
 
   private void quarantineOutvoted() {
-    if (context.copiedState().isEmpty() && !transfer.isUnderWay()) {
+    if (!context.isWriteThrough() && !transfer.isUnderWay()) {
       comparison
           .decide(state.configuration(), this::mayStillReport, context.nanoTime())
           .ifPresent(this::append);
@@ -172,7 +172,7 @@ public final class LeaderDigests implements PeerFeature {
   /** Returns one {@code Difference} for each current follower whose state is known to differ. */
   public List<Difference> differences() {
     var all =
-        context.copiedState().isPresent()
+        context.isWriteThrough()
             ? comparison.differences().stream()
             : known().outvoted().stream()
                 .map(it -> new Difference(it.peer(), it.equalAt(), it.differentAt()));

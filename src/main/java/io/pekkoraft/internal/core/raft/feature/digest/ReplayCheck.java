@@ -78,7 +78,7 @@ public final class ReplayCheck implements PeerFeature {
     RaftLog log = state.log();
     var formatEntries = new ArrayList<LogIndex>();
     log.forEach(LogEntry.Kind.FORMAT, (index, _) -> formatEntries.add(index));
-    return context.copiedState().isEmpty()
+    return !context.isWriteThrough()
         && !state.isSnapshotLost()
         && log.lastIndex().isAfter(applier.lastApplied())
         && (!formatEntries.isEmpty()
@@ -137,7 +137,7 @@ public final class ReplayCheck implements PeerFeature {
   }
 
   private void scheduleSave() {
-    if (hasChanged && !isSaving && context.copiedState().isEmpty()) {
+    if (hasChanged && !isSaving && !context.isWriteThrough()) {
       isSaving = true;
       Duration max = context.settings().limits().stateCheckInterval();
       context.timers().startSingleTimer(SAVE, SAVE, delay.compareTo(max) < 0 ? delay : max);

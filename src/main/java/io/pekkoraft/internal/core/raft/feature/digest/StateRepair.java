@@ -109,7 +109,7 @@ public final class StateRepair implements PeerFeature {
   private Optional<ChangeRefused> refusal() {
     if (attempt.isPresent()) {
       return refusal(Reason.IN_PROGRESS, "is already repairing the group. Wait for the result.");
-    } else if (context.copiedState().isPresent()) {
+    } else if (context.isWriteThrough()) {
       return refusal(
           Reason.FAILED,
           "belongs to the event store, whose replicas the scrub compares and repairs.");

@@ -24,9 +24,10 @@ import java.util.TreeSet;
  * <p>While the peers that respond and have free space form a quorum, the leader stops sending
  * entries to followers with a full disk, and transfers leadership if its own disk is full. If a
  * quorum needs a peer with a full disk, the group's writer (the event store's actor that proposes
- * all writes) rejects writes that add data, but still accepts deletions. The followers with a full
- * disk then receive entries again, because they can free space only by applying the entries that
- * delete data.
+ * all writes) rejects writes that add data, but still accepts deletions. For an application's state
+ * machine, {@code CommandAdmission} rations the commands instead. The followers with a full disk
+ * then receive entries again, because they can free space only by applying the entries that delete
+ * data.
  */
 public final class FullDisks implements PeerFeature {
   /**
@@ -130,7 +131,7 @@ public final class FullDisks implements PeerFeature {
 
   private void update() {
     context
-        .copiedState()
+        .diskState()
         .ifPresent(disk -> {
           var blocking = blockingWrites();
           disk.refuseWrites(blocking);
@@ -142,6 +143,6 @@ public final class FullDisks implements PeerFeature {
 
   @Override
   public void onRoleEnd() {
-    context.copiedState().ifPresent(disk -> disk.refuseWrites(Set.of()));
+    context.diskState().ifPresent(disk -> disk.refuseWrites(Set.of()));
   }
 }
