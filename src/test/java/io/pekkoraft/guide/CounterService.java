@@ -9,7 +9,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.pattern.StatusReply;
 
-/** The actor that docs/raft/actors.md quotes. */
+/** The actor that docs/raft/clients.md quotes. */
 public class CounterService {
   public sealed interface Message {}
 

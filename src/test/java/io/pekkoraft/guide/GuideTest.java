@@ -96,10 +96,10 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the three nodes of several-nodes.md form a group, and a fourth one joins it")
+  @DisplayName("the three nodes of getting-started.md form a group, and a fourth one joins it")
   void nodes() throws Exception {
     var applicationConf =
-        codeBlocks(Path.of("docs/raft/several-nodes.md"), "hocon").get(0)
+        codeBlocks(Path.of("docs/raft/getting-started.md"), "hocon").get(0)
             + codeBlocks(Path.of("docs/raft/membership.md"), "hocon").get(0);
     var nodes = new TreeMap<PeerId, Address>();
     for (var id : PeerId.setOf("n1", "n2", "n3")) {
@@ -199,7 +199,7 @@ class GuideTest {
   @Test
   @DisplayName("the settings for another journal are those that JournalPluginTest runs with")
   void otherJournal() throws IOException {
-    var page = Path.of("docs/raft/snapshots-and-storage.md");
+    var page = Path.of("docs/raft/storage.md");
     var documented =
         codeBlocks(page, "hocon").stream()
             .filter(block -> block.startsWith("pekko-raft.wal"))

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Contains the example tests of docs/raft/probes.md. In each test, p1 is a real peer, and test
+ * Contains the example tests of docs/raft/testing.md. In each test, p1 is a real peer, and test
  * probes act as the peers p2 and p3.
  */
 class PeerProbeTest {

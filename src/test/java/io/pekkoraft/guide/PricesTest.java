@@ -34,7 +34,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Runs the code examples of docs/raft/notifications.md and docs/raft/leader-actor.md. */
+/** Runs the code examples of docs/raft/notifications.md and docs/raft/timers.md. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @FullTier
 class PricesTest {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Runs the code examples of docs/raft/time-and-timers.md. */
+/** Runs the code examples of docs/raft/timers.md. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @FullTier
 class SeatsTest {

@@ -66,7 +66,7 @@ class ExcerptsTest {
   @ParameterizedTest
   @CsvSource({
     "raft/getting-started.md, Counter.java",
-    "raft/several-nodes.md, CounterNode.java",
+    "raft/getting-started.md, CounterNode.java",
     "raft/state-machines.md, Accounts.java",
     "raft/testing.md, CounterProbeTest.java",
     "journal/views.md, Balances.java"
