@@ -146,6 +146,7 @@ enum JournalScenario implements SeededScenario {
   ERASURES(4, ErasureSimulation::run),
   ARCHIVE_LOCATION(1, new UnitTests("recovery.archive.ArchiveLocationTest")),
   STANDBY(1, new UnitTests("recovery.archive.StandbyTest")),
+  SLOW_STANDBY(1, new UnitTests("recovery.archive.SlowStandbyTest")),
   ABANDONED_PROMOTION(1, new UnitTests("recovery.archive.AbandonedPromotionTest")),
   PROMOTION(1, new UnitTests("recovery.archive.PromotionTest")),
   MACHINE_SETS(1, new UnitTests("recovery.archive.ArchivedMachinesTest")),

@@ -31,6 +31,11 @@ final class StandbyMutants {
             JournalScenario.STANDBY,
             edit("StandbyData", "if (!note.written().includes(step.cut()))", "if (false)")),
         mutant(
+            "a standby that is behind copies the newest snapshots",
+            CUT,
+            JournalScenario.SLOW_STANDBY,
+            edit("Standby", "followed().snapshotsAt(cut)", "followed().snapshotsAt(tail.end())")),
+        mutant(
             "a standby never erases",
             ERASURE,
             JournalScenario.STANDBY,

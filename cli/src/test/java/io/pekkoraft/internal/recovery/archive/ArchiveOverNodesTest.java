@@ -96,9 +96,8 @@ class ArchiveOverNodesTest {
     return archivingTo(location);
   }
 
-  /** With a shorter interval, a standby on a busy machine may never catch up with the segments. */
   private static String archivingTo(String archive) {
-    return PATIENT + "pekko-raft.archive { interval = 1s, location = \"" + archive + "\" }";
+    return PATIENT + "pekko-raft.archive { interval = 200ms, location = \"" + archive + "\" }";
   }
 
   private static ArchiveStatus status(ActorSystem<?> node) {

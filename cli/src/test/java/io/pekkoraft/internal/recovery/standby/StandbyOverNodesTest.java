@@ -85,10 +85,9 @@ class StandbyOverNodesTest {
     return directory.resolve("archive").toString();
   }
 
-  /** With a shorter interval, a standby on a busy machine may never catch up with the segments. */
   private String archiving() {
     return "pekko-raft.event-store.groups = 1\n"
-        + "pekko-raft.archive { interval = 1s, location = \"%s\" }\n".formatted(archive());
+        + "pekko-raft.archive { interval = 200ms, location = \"%s\" }\n".formatted(archive());
   }
 
   private String[] follow(String node, String... options) {

@@ -210,6 +210,20 @@ public final class ArchiveTail implements RestoreSource {
         + catalog().chains().stream().map(chain -> chain.base().folder()).toList();
   }
 
+  /**
+   * Returns the snapshots that a restore to {@code cut} would use, or empty if no base backup leads
+   * to that cut any more.
+   */
+  public Optional<SavedSnapshots> snapshotsAt(ArchiveCut cut) {
+    return planner
+        .newestOf(chain ->
+            chain.hasOffset(cut.offset())
+                && chain.base().startSegment() <= cut.segment() + 1
+                && cut.segment() <= chain.last().segment())
+        .map(chain -> new RollForward(planner, chain.base(), cut.end()))
+        .map(plan -> SavedSnapshots.of(plan.machines(), plan.base()));
+  }
+
   // Choosing the initial state of a new cluster.
 
   /**

@@ -75,6 +75,7 @@ public final class Standby implements BackgroundJob {
   private static final Duration POLL_INTERVAL_WHILE_FROZEN = Duration.ofMillis(100);
   private static final Duration ERASURE_POLL_INTERVAL = Duration.ofSeconds(10);
 
+  private static final Duration SNAPSHOT_INTERVAL_WHILE_BEHIND = Duration.ofMinutes(1);
   private static final Duration DEFAULT_ERASE_WITHIN = Duration.ofDays(7);
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
   private static final String KEPT_DAMAGE =
@@ -94,6 +95,9 @@ public final class Standby implements BackgroundJob {
   private final Stopwatch sincePoll;
   private final Stopwatch sinceErasureLook;
   private final Stopwatch sinceFailure;
+
+  /** The time for which the node has been busy without a check for newer snapshots. */
+  private final Stopwatch busyWithoutSnapshots;
 
   private Phase phase = Phase.JOINING;
 
@@ -302,6 +306,7 @@ public final class Standby implements BackgroundJob {
     this.sinceErasureLook = new Stopwatch(environment.clock());
     this.sincePoll = new Stopwatch(environment.clock());
     this.sinceFailure = new Stopwatch(environment.clock());
+    this.busyWithoutSnapshots = new Stopwatch(environment.clock());
     this.directory =
         new StandbyDirectory(
             options.directory(), archive.store(), options.run(), environment.founders());
@@ -669,7 +674,13 @@ public final class Standby implements BackgroundJob {
       keepSnapshots(goal.get());
     }
     if (!replay.hasReached(goal.get(), isFinal)) {
+      if (isIdle) {
+        busyWithoutSnapshots.restart();
+      }
       replay.advance(goal.get(), isFinal, this::onProgress);
+      if (!isFinal && !replay.isLoading()) {
+        replay.consistent().ifPresent(data -> keepSnapshotsWhileBehind(data.cut()));
+      }
       succeeded();
       return busy();
     }
@@ -744,11 +755,30 @@ public final class Standby implements BackgroundJob {
     snapshotsVersion = version;
   }
 
+  /**
+   * Does the work of {@link #keepSnapshots} for a node that may never rest at the end of the
+   * archive. The newest snapshots would be ahead of such a node's events, so the node copies those
+   * that belong to its own cut.
+   */
+  private void keepSnapshotsWhileBehind(ArchiveCut cut) {
+    if (directory.snapshots().isEmpty()
+        || busyWithoutSnapshots.hasPassed(SNAPSHOT_INTERVAL_WHILE_BEHIND)) {
+      busyWithoutSnapshots.restart();
+      forgetSnapshotCheck();
+      followed().snapshotsAt(cut).ifPresent(directory::keep);
+      damage = damage.filter(it -> directory.snapshots().isEmpty());
+    }
+  }
+
+  private void forgetSnapshotCheck() {
+    snapshotsMinute = Instant.MIN;
+    snapshotsVersion = "";
+  }
+
   private void verifySnapshots() {
     var reason = directory.discardDamagedSnapshots();
     if (reason.isPresent()) {
-      snapshotsMinute = Instant.MIN;
-      snapshotsVersion = "";
+      forgetSnapshotCheck();
       onDamage(reason.get());
       report();
     }

@@ -33,7 +33,9 @@ import java.util.stream.Stream;
  * base backup is then loaded as the <em>next</em> data. The current data is normally kept until the
  * next data has caught up, because loading a large base backup takes hours and the archive may be
  * lost in the meantime ({@link #discardIfOverdue} describes an exception). The initial load works
- * in the same way, except that there is no current data yet.
+ * in the same way, except that there is no current data yet. If the next data does not gain on the
+ * end of the archive, it replaces the current data while it is still behind ({@link
+ * CatchUpRounds}).
  *
  * <p>The methods block. This class is not thread-safe.
  */
@@ -72,6 +74,7 @@ final class StandbyReplay implements AutoCloseable {
 
   private Optional<StandbyData> current;
   private Optional<StandbyData> next;
+  private CatchUpRounds roundsOfNext = new CatchUpRounds();
 
   StandbyReplay(
       StoreFiles files,
@@ -140,11 +143,21 @@ final class StandbyReplay implements AutoCloseable {
       beginAgain(goal, 0, () -> noBase("has no usable base backup that leads to " + goal.time()));
     } else if (!data.get().isFilled()) {
       fill(data.get(), progress);
-    } else if (next.isPresent() && data.get().cut().endsLike(goal)) {
+    } else if (next.isPresent() && isLoaded(data.get(), goal, isFinal)) {
       switchToNext();
     } else {
       applyNext(data.get(), goal, progress);
     }
+  }
+
+  /** Returns true if the next data should replace the current data now. */
+  private boolean isLoaded(StandbyData data, ArchiveCut goal, boolean isFinal) {
+    var cut = data.cut();
+    return cut.endsLike(goal)
+        || !isFinal
+            && roundsOfNext.hasStoppedGaining(cut.segment(), goal.segment())
+            && data.isConsistent()
+            && current.filter(it -> it.cut().offset() > cut.offset()).isEmpty();
   }
 
   private void fill(StandbyData data, Consumer<BackupProgress> progress) {
@@ -215,6 +228,7 @@ final class StandbyReplay implements AutoCloseable {
     triedBases.put(base.folder(), new Stopwatch(clock));
     discardNext();
     next = Optional.of(StandbyData.begin(files, directory.resolve(NEXT), groups, base));
+    roundsOfNext = new CatchUpRounds();
   }
 
   /**
