@@ -28,6 +28,7 @@ import java.util.function.LongConsumer;
 enum JournalScenario implements SeededScenario {
   VIEW_WAITS(1, new UnitTests("projection.view.ViewWaitTest")),
   VIEW_WAITS_IN_ONE_GROUP(1, new UnitTests("projection.view.ViewWaitInOneGroupTest")),
+  WAIT_STORM(1, new UnitTests("store.writer.WritesComeFirstTest")),
   HELD_WAITS(1, new UnitTests("store.writer.HeldWaitsTest")),
   COLLECTION_DELAY(1, new UnitTests("projection.runtime.CollectionDelayTest")),
   COLLECTING_VIEW(1, ViewScenarios::collecting),

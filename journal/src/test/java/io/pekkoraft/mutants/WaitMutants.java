@@ -126,6 +126,16 @@ final class WaitMutants {
             edit(
                 HELD, "releaseUpTo(offset.offset(), queue)", "releaseUpTo(Long.MAX_VALUE, queue)")),
         mutant(
+            "wait: it shares the queue of the view's own reads",
+            CHEAP,
+            JournalScenario.WAIT_STORM,
+            edit("EventRequest", "return Workload.VIEW_WAIT;", "return Workload.QUERY;")),
+        mutant(
+            "wait: each reads the state of the projection again",
+            CHEAP,
+            JournalScenario.HELD_WAITS,
+            edit("RequestRules", "projections.forOneHandle()", "projections")),
+        mutant(
             "wait: it is decided again after each entry of the backlog",
             CHEAP,
             JournalScenario.VIEW_WAITS_IN_ONE_GROUP,

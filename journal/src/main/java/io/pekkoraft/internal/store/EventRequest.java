@@ -265,6 +265,11 @@ public sealed interface EventRequest<R> {
     WaitingRead<R> continuing(R result);
 
     @Override
+    default Workload workload() {
+      return Workload.VIEW_WAIT;
+    }
+
+    @Override
     default boolean waits() {
       return true;
     }

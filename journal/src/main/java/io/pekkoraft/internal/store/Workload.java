@@ -28,7 +28,13 @@ public enum Workload {
    * command is applied to the view in several steps.
    */
   VIEW_LOOKUP,
-  VIEW_SCAN;
+  VIEW_SCAN,
+
+  /**
+   * The requests of readers that wait for a view. They are apart from {@link #QUERY}, so that they
+   * do not delay the events for which they wait.
+   */
+  VIEW_WAIT;
 
   private static final int MAX_SMALL_BYTES = 256 << 10;
   private static final int MAX_SMALL_EVENTS = 256;

@@ -29,7 +29,9 @@ import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import io.pekkoraft.internal.store.schema.RequestDecision;
+import java.util.HashMap;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import org.apache.pekko.Done;
 
 /**
@@ -49,7 +51,8 @@ import org.apache.pekko.Done;
  */
 public final class ProjectionRules {
   /** The interface through which the writers of the event store call these rules. */
-  public static final ProjectionDecider DECIDER = new Decider();
+  public static final ProjectionDecider DECIDER =
+      new Decider((read, store) -> new StoredBuild(read.name(), read.inBuild(), store));
 
   private final StoredBuild build;
 
@@ -63,8 +66,7 @@ public final class ProjectionRules {
     return LargeChangeRules.finish(build).orElseGet(() -> rules.decideWrite(write));
   }
 
-  private static RequestDecision<?> decide(Read<?> read, ReadHandle store) {
-    var build = new StoredBuild(read.name(), read.inBuild(), store);
+  private static RequestDecision<?> decide(Read<?> read, StoredBuild build) {
     return LargeChangeRules.mustWait(read, build)
         ? LargeChangeRules::waitForSweep
         : result(read.answerBy(new ProjectionReadRules(build)));
@@ -140,12 +142,24 @@ public final class ProjectionRules {
     return new BuildRules(build.name(), build.servedHeader(), build.store());
   }
 
-  private static final class Decider implements ProjectionDecider {
+  private record BuildId(String name, long number) {}
+
+  private record Decider(BiFunction<Read<?>, ReadHandle, StoredBuild> buildOf)
+      implements ProjectionDecider {
+    /** Lets the reads share their builds. A commit often releases many waiting readers at once. */
+    @Override
+    public ProjectionDecider forOneHandle() {
+      var builds = new HashMap<BuildId, StoredBuild>();
+      return new Decider((read, store) ->
+          builds.computeIfAbsent(
+              new BuildId(read.name(), read.inBuild()), _ -> buildOf.apply(read, store)));
+    }
+
     @Override
     public RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle) {
       return switch (request) {
         case Write<?> write -> ProjectionRules.decide(write, handle);
-        case Read<?> read -> ProjectionRules.decide(read, handle);
+        case Read<?> read -> ProjectionRules.decide(read, buildOf.apply(read, handle));
         case ListProjections _ -> result(StoredBuild.list(handle));
         case ListUnswept _ -> result(StoredBuild.listUnswept(handle));
         default -> throw new IllegalArgumentException("There is no rule for " + request + ".");

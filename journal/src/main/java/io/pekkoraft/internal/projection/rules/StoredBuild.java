@@ -4,11 +4,14 @@ import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.ViewState;
+import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.Keys;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
+import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and is
  * identified by the key of that id.
  *
- * <p>A {@code StoredBuild} is used for one request. It caches what it has read, so it must not be
- * used after the store has changed.
+ * <p>A {@code StoredBuild} caches what it has read, so it must not be used after the store has
+ * changed.
  */
 final class StoredBuild {
   private final String name;
@@ -39,6 +42,15 @@ final class StoredBuild {
 
   /** The cached result of {@link #view()}, or null until that method is first called. */
   private @Nullable Optional<ViewState> view;
+
+  private @Nullable Progress progress;
+
+  /**
+   * How far the instances of a build have processed their sources.
+   *
+   * @param asOf the offset of the group's last write
+   */
+  record Progress(ProjectionState state, List<Position> positions, long asOf) {}
 
   /**
    * Selects the build with the given number if a rebuild is filling it, and otherwise the served
@@ -150,6 +162,14 @@ final class StoredBuild {
       view = store.get(keys.view()).map(ProjectionRecords::view);
     }
     return view;
+  }
+
+  Progress progress() {
+    if (progress == null) {
+      var state = state(Optional.empty());
+      progress = new Progress(state, SourcePositions.of(state), WriterHandover.lastOffset(store));
+    }
+    return progress;
   }
 
   /**

@@ -4,7 +4,6 @@ import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.state.UnprocessedEvents;
 import io.pekkoraft.internal.projection.state.WaitGoal;
@@ -15,7 +14,6 @@ import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.WaitRequests.InstanceOffset;
 import io.pekkoraft.internal.store.WaitRequests.Obstacle;
 import io.pekkoraft.internal.store.schema.GroupReads;
-import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -62,8 +60,8 @@ final class WaitRules {
     this.request = request;
     this.build = build;
     this.source = new GroupReads(build.store());
-    this.asOf = WriterHandover.lastOffset(build.store());
-    this.state = build.state(Optional.empty());
+    this.asOf = build.progress().asOf();
+    this.state = build.progress().state();
     this.goal = request.isOnlyGroup() ? withOffset(request.goal()) : request.goal();
   }
 
@@ -85,7 +83,7 @@ final class WaitRules {
     if (goal instanceof WaitGoal.Event event && !event.wasWritten()) {
       return WaitReply.undecided(goal, state, /* hasSkipped= */ false);
     }
-    var positions = SourcePositions.of(state);
+    var positions = build.progress().positions();
     var unread = goal.unreadSource(positions);
     if (unread.isPresent()) {
       return WaitGoal.hasForeignSource(state)

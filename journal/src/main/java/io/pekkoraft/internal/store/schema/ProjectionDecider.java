@@ -23,6 +23,14 @@ public interface ProjectionDecider {
    */
   RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle);
 
+  /**
+   * Returns a decider for several requests that all use the same read handle, on one thread. The
+   * decider may remember what it has read.
+   */
+  default ProjectionDecider forOneHandle() {
+    return this;
+  }
+
   /** Decides the next batch of the background work of a projection, such as deleting old rows. */
   RequestDecision<?> sweep(String projection, ReadHandle handle);
 

@@ -106,8 +106,9 @@ public final class RequestRules {
     var decided = new ArrayList<Decided>();
     var metered =
         new MeteredHandle(handle, bytes -> reservations.apply(decided.size()).accept(bytes));
+    var shared = projections.forOneHandle();
     while (decided.size() < requests.size() && metered.bytes < MAX_BYTES_PER_READ) {
-      decided.add(decide(requests.get(decided.size()), metered, projections, isOnlyGroup));
+      decided.add(decide(requests.get(decided.size()), metered, shared, isOnlyGroup));
     }
     return decided;
   }

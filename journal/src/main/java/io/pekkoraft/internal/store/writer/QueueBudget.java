@@ -43,9 +43,12 @@ public final class QueueBudget {
    * @param groups the number of event groups that share the budget
    */
   Account open(Workload workload, int groups) {
-    return workload == Workload.LARGE_WRITE
-        ? new Account(large, groups)
-        : new Account(small, groups * (Workload.values().length - 1));
+    return switch (workload) {
+      case LARGE_WRITE -> new Account(large, large.dividedBytes / groups);
+      // Waiting readers are admitted by their number, and so need no guaranteed room.
+      case VIEW_WAIT -> new Account(small, 0);
+      default -> new Account(small, small.dividedBytes / (groups * (Workload.values().length - 2)));
+    };
   }
 
   /**
@@ -90,9 +93,9 @@ public final class QueueBudget {
     private final long ownBytes;
     private long bytes;
 
-    private Account(Pool pool, int queues) {
+    private Account(Pool pool, long ownBytes) {
       this.pool = pool;
-      this.ownBytes = pool.dividedBytes / queues;
+      this.ownBytes = ownBytes;
     }
 
     long bytes() {

@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.store.TestEvents.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
@@ -16,10 +17,14 @@ import io.pekkoraft.internal.projection.state.WaitGoal;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
+import io.pekkoraft.internal.store.schema.InMemoryHandle;
+import io.pekkoraft.internal.store.schema.RequestRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -86,6 +91,34 @@ class HeldWaitsTest {
     assertIncluded(waits.get(2));
     assertThat(group.decisions - decisions).as("the commit and two waits").isEqualTo(3);
     assertThat(group.fenceReads).isEqualTo(fenceReads);
+  }
+
+  @Test
+  @DisplayName("the waits that are evaluated together read the state of the projection once")
+  void sharedState() {
+    assertThat(scansFor(List.of(waitFor(3), waitFor(4), waitFor(5))))
+        .isPositive()
+        .isEqualTo(scansFor(List.of(waitFor(3))));
+  }
+
+  /** Counts the scans of the projection's own records, whose keys begin with 'j' or 'w'. */
+  private int scansFor(List<AwaitView> waits) {
+    var scans = new AtomicInteger();
+    var counting =
+        new InMemoryHandle() {
+          @Override
+          public Optional<byte[]> get(byte[] key) {
+            return group.data.get(key);
+          }
+
+          @Override
+          public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+            scans.addAndGet(from[0] == 'j' || from[0] == 'w' ? 1 : 0);
+            group.data.scan(from, to, visitor);
+          }
+        };
+    RequestRules.decideSome(waits, counting, ProjectionRules.DECIDER, true, _ -> _ -> {});
+    return scans.get();
   }
 
   /** Commits a write after a wait was decided, and before the writer has got that decision. */

@@ -24,6 +24,7 @@ class QueueBudgetTest {
   void bounded() {
     var sizes =
         Stream.of(Workload.values())
+            .filter(workload -> workload != Workload.VIEW_WAIT)
             .flatMap(workload -> Stream.generate(() -> budget.open(workload, 16)).limit(16))
             .mapToLong(QueueBudgetTest::fill)
             .summaryStatistics();

@@ -12,8 +12,10 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.projection.state.WaitGoal;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Describe;
@@ -81,6 +83,25 @@ class WritesComeFirstTest {
     stall(WritesComeFirstTest::scan);
 
     assertOthersAreServed(lookup("other"));
+  }
+
+  @Test
+  @DisplayName("readers that wait for a view do not hold up the reads with which it catches up")
+  void waitStorm() {
+    var goal = new WaitGoal.Event("A|1", 1, Optional.empty());
+    for (var i = 0; i < 2000; i++) {
+      one.submit(new AwaitView("view", goal, /* isOnlyGroup= */ true, List.of(), 1000));
+    }
+    group.host.runTasks();
+    // Complete only the confirmations of the leadership. The evaluations that follow never end.
+    while (group.decisions == 0) {
+      group.reads.removeFirst().run();
+      group.host.runTasks();
+    }
+    group.reads.clear();
+
+    assertThat(one.run(new Fetch(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 0))).isCompleted();
+    assertThat(one.run(lookup("view"))).isCompleted();
   }
 
   private static EventRequest<?> lookup(String view) {
