@@ -229,7 +229,7 @@ class RaftGroupOverNodesTest {
   @FullTier
   @DisplayName("the heartbeats of many groups, and their replies, share messages")
   void coalescing() throws Exception {
-    // Twice the wait, so that two of any three groups with the same leader meet in a message.
+    // Twice the wait, so that three of any seven groups with the same leader meet in a message.
     startNodes("pekko-raft.heartbeat-interval = 20ms");
     var coalescedReplies = new LongAdder();
     traffic.observe(message -> {
@@ -238,7 +238,7 @@ class RaftGroupOverNodesTest {
         coalescedReplies.increment();
       }
     });
-    for (var i = 0; i < 12; i++) {
+    for (var i = 0; i < 21; i++) {
       for (var peer : nodes.addresses().keySet()) {
         spawn("sum-" + i, peer, nodes.addresses());
       }

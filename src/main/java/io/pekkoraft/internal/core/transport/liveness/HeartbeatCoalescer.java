@@ -32,6 +32,12 @@ public final class HeartbeatCoalescer {
    */
   private static final int MAX_BYTES_WITHOUT_NAMES = 224;
 
+  /**
+   * The fewest heartbeats that are worth a combined message. Separate messages have a cheaper
+   * format, and their replies need no timer. They normally share a write to the socket anyway.
+   */
+  private static final int MIN_COMBINED = 3;
+
   private final Sender sender;
   private final int maxBytes;
   private final Consumer<Runnable> scheduleFlush;
@@ -112,14 +118,14 @@ public final class HeartbeatCoalescer {
   }
 
   /**
-   * Sends a batch. A batch that contains a single heartbeat is sent as an ordinary message, so that
-   * the receiver replies immediately instead of delaying its reply. A receiver delays only the
-   * replies to coalesced heartbeats.
+   * Sends a batch. A batch below {@link #MIN_COMBINED} is sent as ordinary messages, so that the
+   * receiver replies immediately instead of delaying its reply. A receiver delays only the replies
+   * to coalesced heartbeats.
    */
   private void send(Address node, Batch batch) {
     var deliveries = List.copyOf(batch.deliveries.values());
-    if (deliveries.size() == 1) {
-      sender.send(node, deliveries.get(0), 0);
+    if (deliveries.size() < MIN_COMBINED) {
+      deliveries.forEach(delivery -> sender.send(node, delivery, 0));
     } else {
       sender.send(node, new CoalescedMessages(deliveries.get(0).from(), deliveries), batch.bytes);
     }

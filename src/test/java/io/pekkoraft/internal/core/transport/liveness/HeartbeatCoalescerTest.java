@@ -56,6 +56,7 @@ class HeartbeatCoalescerTest {
     heartbeatCoalescer.add(NODE_2, delivery("b", 3));
     heartbeatCoalescer.add(NODE_3, delivery("b", 4));
     heartbeatCoalescer.add(NODE_2, delivery("c", 5));
+    heartbeatCoalescer.add(NODE_3, delivery("c", 6));
     assertThat(sent).isEmpty();
     assertThat(timers).as("one timer for each node").hasSize(2);
     fireTimers();
@@ -64,7 +65,8 @@ class HeartbeatCoalescerTest {
         .containsExactlyInAnyOrder(
             new CoalescedMessages(
                 SELF, List.of(delivery("a", 1), delivery("b", 3), delivery("c", 5))),
-            new CoalescedMessages(SELF, List.of(delivery("a", 2), delivery("b", 4))));
+            new CoalescedMessages(
+                SELF, List.of(delivery("a", 2), delivery("b", 4), delivery("c", 6))));
   }
 
   @Test
@@ -85,11 +87,20 @@ class HeartbeatCoalescerTest {
   }
 
   @Test
-  @DisplayName("a message that waits alone is sent without a CoalescedMessages wrapper")
+  @DisplayName("one or two messages are sent without a CoalescedMessages wrapper")
   void singleMessageIsNotWrapped() {
     coalescer(AMPLE_MAX_BYTES).add(NODE_2, delivery("a", 1));
     fireTimers();
     assertThat(sent).containsExactly(new Sent(NODE_2, delivery("a", 1), 0));
+
+    sent.clear();
+    var heartbeatCoalescer = coalescer(AMPLE_MAX_BYTES);
+    heartbeatCoalescer.add(NODE_2, delivery("a", 2));
+    heartbeatCoalescer.add(NODE_2, delivery("b", 2));
+    fireTimers();
+    assertThat(sent)
+        .containsExactly(
+            new Sent(NODE_2, delivery("a", 2), 0), new Sent(NODE_2, delivery("b", 2), 0));
   }
 
   @Test
@@ -103,8 +114,7 @@ class HeartbeatCoalescerTest {
     assertThat(sent).isEmpty();
     fireTimers();
     assertThat(sent.stream().map(Sent::message))
-        .containsExactly(
-            new CoalescedMessages(SELF, List.of(delivery("a", 1000), delivery("b", 1000))));
+        .containsExactly(delivery("a", 1000), delivery("b", 1000));
   }
 
   @Test
@@ -113,7 +123,7 @@ class HeartbeatCoalescerTest {
   void splitsAtMaximumSize() {
     var deliveryBytes = HeartbeatCoalescer.maxSize(delivery("0", 1));
     var heartbeatCoalescer = coalescer(3 * deliveryBytes);
-    for (var i = 0; i < 8; i++) {
+    for (var i = 0; i < 9; i++) {
       heartbeatCoalescer.add(NODE_2, delivery("" + i, 1));
       assertThat(timers).hasSize(1);
     }
@@ -123,6 +133,6 @@ class HeartbeatCoalescerTest {
         .hasSize(3)
         .allSatisfy(it -> assertThat(it.bytes()).isLessThan(3 * deliveryBytes + 1));
     assertThat(sent.stream().mapToInt(it -> ((CoalescedMessages) it.message()).deliveries().size()))
-        .containsExactly(3, 3, 2);
+        .containsExactly(3, 3, 3);
   }
 }
