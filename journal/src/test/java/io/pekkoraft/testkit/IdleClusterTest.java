@@ -25,11 +25,11 @@ class IdleClusterTest {
   /** The most messages a second that all three nodes may send together, by their kind. */
   private static final Map<String, Integer> LIMITS =
       Map.ofEntries(
-          // Two groups send 20 heartbeats to two followers each. Reads of the placement add a few.
-          entry("AppendEntries", 86),
-          entry("AppendAccepted", 86),
-          entry("ReadIndexRequest", 1),
-          entry("ReadIndexReply", 1),
+          // Two groups send 20 heartbeats to two followers each. Reads of the placement are rare.
+          entry("AppendEntries", 81),
+          entry("AppendAccepted", 81),
+          entry("ReadIndexRequest", 0),
+          entry("ReadIndexReply", 0),
           entry("Ping", 60),
           entry("Pong", 60),
           entry("raft-leases", 21),

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -56,6 +57,13 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
+   * The number of ticks for each planning round while there is nothing to plan. A node that changes
+   * the table passes it on, which ends that state. The rare rounds find a change that was not
+   * passed on, for example because its reply was lost.
+   */
+  private static final int IDLE_TICKS_PER_ROUND = 10;
+
+  /**
    * How long a data directory (the storage of one node) must have been reachable before the driver
    * chooses its replicas as targets of leadership transfers. The delay lets the directory's node
    * finish starting.
@@ -87,6 +95,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   /** True if {@link #plan} has run since the last tick. */
   private boolean hasPlannedThisTick;
+
+  private long idleTicks;
 
   /** The latest placement table, or empty until it has been read from the placement group. */
   private Optional<PlacementTable> table = Optional.empty();
@@ -137,6 +147,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    * @param dataDirsWithVersion returns the numbers of the data directories that are reachable and
    *     open (allowed to run their replicas), and whose own copy of the table has at least the
    *     given version
+   * @param isSteady returns true if all data directories are present, and this node's table and the
+   *     reports of the nodes have not changed for some time
    * @param onTable is called with each table that the driver has read or stored for a planning
    *     round, so that the table can be passed on to all nodes
    */
@@ -146,6 +158,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       PlacementTable ownTable,
       Supplier<Observation> observation,
       LongFunction<Set<Integer>> dataDirsWithVersion,
+      BooleanSupplier isSteady,
       Consumer<PlacementTable> onTable) {}
 
   private record RecentTransfer(int successor, long endedAtNanos) {}
@@ -211,6 +224,10 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    * planning round follows when the table has been read.
    */
   private Behavior<Message> onTick() {
+    idleTicks = isIdle() ? idleTicks + 1 : 0;
+    if (idleTicks % IDLE_TICKS_PER_ROUND != 0) {
+      return this;
+    }
     throttledLog.warnIfLasting(
         Topic.TABLE,
         tableFailure.map(reason ->
@@ -230,6 +247,14 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
                   stored.map(CompletableFuture::completedStage).orElseGet(this::storeFirstTable)));
     }
     return this;
+  }
+
+  private boolean isIdle() {
+    return setup.isSteady().getAsBoolean()
+        && !isAwaitingTable
+        && tableFailure.isEmpty()
+        && refusedTransfers.isEmpty()
+        && table.filter(known -> known.moves().isEmpty()).isPresent();
   }
 
   private CompletionStage<PlacementTable> storeFirstTable() {

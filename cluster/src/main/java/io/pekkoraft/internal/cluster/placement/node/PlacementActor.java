@@ -87,8 +87,8 @@ import org.slf4j.event.Level;
  *   <li>Start the replicas that the table assigns to this data directory.
  * </ol>
  *
- * While the cluster is healthy and nothing changes, the actor reconciles only once a second (see
- * {@link ReconcilePace}).
+ * While the cluster is healthy and nothing changes, the actor reconciles only every 2 s (see {@link
+ * ReconcilePace}).
  *
  * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.
  * D receives version 8, saves it, and starts an empty peer (the Raft actor of a replica), to which
@@ -886,6 +886,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     table.orElseThrow(),
                     known::observation,
                     known::dataDirsWithVersion,
+                    pace::isSteady,
                     tableReceiver())),
             RaftDispatchers.BLOCKING);
   }

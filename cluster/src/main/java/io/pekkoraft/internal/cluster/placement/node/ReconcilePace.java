@@ -5,8 +5,8 @@ package io.pekkoraft.internal.cluster.placement.node;
  * node. To reconcile is to compare the replicas that this node should run with its actual state,
  * and to correct any difference. In a healthy cluster, each tick would compute the same results
  * from the same inputs, four times a second. Once the inputs have not changed for 40 ticks, the
- * actor therefore normally reconciles only on every fourth tick, until the inputs change again. Not
- * thread-safe.
+ * actor therefore normally reconciles only on every eighth tick, until the inputs change again.
+ * Only {@link #isSteady} is thread-safe.
  *
  * @param <I> the type of the inputs, which are compared with {@code equals}
  */
@@ -19,10 +19,11 @@ final class ReconcilePace<I> {
    */
   private static final int TICKS_UNTIL_STEADY = 40;
 
-  private static final int STEADY_TICKS_PER_RECONCILIATION = 4;
+  private static final int STEADY_TICKS_PER_RECONCILIATION = 8;
 
   private I lastInputs;
   private long unchangedTicks;
+  private volatile boolean isSteady;
 
   /**
    * Records a tick, and returns true if the actor should reconcile on this tick.
@@ -33,10 +34,11 @@ final class ReconcilePace<I> {
   boolean isDue(I inputs, boolean isWaiting) {
     unchangedTicks = isWaiting || !inputs.equals(lastInputs) ? 0 : unchangedTicks + 1;
     lastInputs = inputs;
+    isSteady = unchangedTicks >= TICKS_UNTIL_STEADY;
     return !isSteady() || unchangedTicks % STEADY_TICKS_PER_RECONCILIATION == 0;
   }
 
   boolean isSteady() {
-    return unchangedTicks >= TICKS_UNTIL_STEADY;
+    return isSteady;
   }
 }

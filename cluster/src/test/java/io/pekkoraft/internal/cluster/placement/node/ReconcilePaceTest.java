@@ -14,10 +14,10 @@ class ReconcilePaceTest {
   }
 
   @Test
-  @DisplayName("after 40 ticks with the same inputs, only every fourth tick works")
+  @DisplayName("after 40 ticks with the same inputs, only every eighth tick works")
   void steady() {
     assertThat(dueAmong(40, "a", false)).isEqualTo(40);
-    assertThat(dueAmong(40, "a", false)).isEqualTo(10);
+    assertThat(dueAmong(40, "a", false)).isEqualTo(5);
   }
 
   @Test
