@@ -67,6 +67,11 @@ public final class EverydayBenchmark implements Callable<Integer> {
   @Option(names = "--without-view", description = "Start no view, and leave out the await cases")
   private boolean isWithoutView;
 
+  @Option(
+      names = "--count-messages",
+      description = "Count the library's messages, which adds to its processor time")
+  private boolean countsMessages;
+
   @Option(names = "--warm-up", paramLabel = "SECONDS", description = "Load on each system")
   private int warmUp = 90;
 
@@ -218,7 +223,7 @@ public final class EverydayBenchmark implements Callable<Integer> {
   private void start(Setup setup) throws Exception {
     var trial = new Trial(setup, NODES, trials.size(), data, output.resolve("logs"));
     trials.add(trial);
-    var options = new ArrayList<>(List.of("-D" + Node.COUNT_MESSAGES + "=true"));
+    var options = new ArrayList<>(List.of("-D" + Node.COUNT_MESSAGES + "=" + countsMessages));
     options.addAll(jvmOptions);
     trial.start(options);
     if (!isWithoutView) {
@@ -317,7 +322,7 @@ public final class EverydayBenchmark implements Callable<Integer> {
           Report.describe("%.2f", ratios),
           pace.isIdle() ? "" : describe("%.1f", row, it -> it.window().p50Millis()),
           pace.isIdle() ? "" : describe("%.1f", row, it -> it.window().p99Millis()),
-          system.getKey().setup().backend().isRaft() ? describe("%.2f", row, Sample::requests) : "",
+          hasCounts(system.getKey()) ? describe("%.2f", row, Sample::requests) : "",
           describe("%.1f", row, it -> it.scaled(it.window().packets())),
           describe("%.2f", row, it -> it.scaled(it.window().syncs())),
           describe("%.0f", row, it -> it.window().compilers()),
@@ -333,12 +338,16 @@ public final class EverydayBenchmark implements Callable<Integer> {
       var total = threads.values().stream().reduce(0.0, Double::sum);
       threads.values().removeIf(micros -> micros < LEAST_SHARE * total);
       report.note("- %s, microseconds by thread: %s", system.getKey(), list("%.0f", threads));
-      if (system.getKey().setup().backend().isRaft()) {
+      if (hasCounts(system.getKey())) {
         var messages = means(system.getValue(), Sample::messages);
         report.note("- %s, messages by kind: %s", system.getKey(), list("%.2f", messages));
       }
     }
     report.note("");
+  }
+
+  private boolean hasCounts(Trial trial) {
+    return countsMessages && trial.setup().backend().isRaft();
   }
 
   private static String describe(String number, List<Sample> row, ToDoubleFunction<Sample> figure) {
