@@ -11,10 +11,7 @@ import java.util.TreeMap;
 import org.apache.pekko.serialization.Serialization;
 import org.pcollections.HashTreePMap;
 
-/**
- * The example in snapshots-and-storage.md: a snapshot format that streams the state one account at
- * a time.
- */
+/** The example in storage.md: a snapshot format that streams the state one account at a time. */
 public class LargeAccounts extends Accounts {
   @Override
   public SnapshotFormat<Balances> snapshotFormat(Serialization serialization) {

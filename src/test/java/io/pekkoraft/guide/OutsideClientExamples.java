@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The examples of outside-clients.md. */
+/** The examples of clients.md. */
 final class OutsideClientExamples {
   private OutsideClientExamples() {}
 
