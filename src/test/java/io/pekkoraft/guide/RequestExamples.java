@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** The examples of clients.md and clients-and-sessions.md. */
+/** The examples of clients.md. */
 final class RequestExamples {
   private RequestExamples() {}
 
