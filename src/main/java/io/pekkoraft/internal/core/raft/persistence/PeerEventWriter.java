@@ -103,8 +103,8 @@ public final class PeerEventWriter {
    * Returns the approximate memory, in bytes, of the log entries in all events that are not durable
    * yet.
    *
-   * <p>Entries that are being written are counted three times, because they are in memory in the
-   * event, in the serialized event, and in the journal's record. The entries of a staged event are
+   * <p>Entries that are being written are counted three times, because a journal other than the
+   * embedded one may copy them to a serialized event and to its own record. The entries of a staged event are
    * counted once, although they usually share their bytes with the in-memory log. The reason is
    * that compaction may remove these entries from the log before they are written.
    */
