@@ -166,17 +166,12 @@ public final class Replicator {
         "an entry of term %d must not come from the leader of term %d",
         entry.term().value(),
         term.value());
-    var stamped = stamped(entry);
-    var maxBatchBytes = context.settings().limits().replication().maxBatchBytes();
+    var index = state.appendInMemory(stamped(entry));
+    context.requestFlush();
     // Send a full batch at once, because under load the Flush message waits behind many other
     // messages in the mailbox.
-    if (unbatchedBytes > 0 && stamped.packedSize() > maxBatchBytes - unbatchedBytes) {
-      sendNewEntriesToAll();
-    }
-    var index = state.appendInMemory(stamped);
-    context.requestFlush();
-    unbatchedBytes += stamped.packedSize();
-    if (unbatchedBytes >= maxBatchBytes) {
+    unbatchedBytes += entry.payload().size();
+    if (unbatchedBytes >= context.settings().limits().replication().maxBatchBytes()) {
       sendNewEntriesToAll();
     }
     return index;

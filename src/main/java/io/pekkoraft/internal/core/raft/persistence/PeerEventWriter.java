@@ -104,9 +104,9 @@ public final class PeerEventWriter {
    * yet.
    *
    * <p>Entries that are being written are counted three times, because a journal other than the
-   * embedded one may copy them to a serialized event and to its own record. The entries of a staged event are
-   * counted once, although they usually share their bytes with the in-memory log. The reason is
-   * that compaction may remove these entries from the log before they are written.
+   * embedded one may copy them to a serialized event and to its own record. The entries of a staged
+   * event are counted once, although they usually share their bytes with the in-memory log. The
+   * reason is that compaction may remove these entries from the log before they are written.
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;

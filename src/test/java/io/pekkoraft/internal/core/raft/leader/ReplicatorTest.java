@@ -79,23 +79,7 @@ class ReplicatorTest {
       leader.kit().run(request);
       assertThat(leader.sentTo(P2, AppendEntries.class)).isEmpty();
       leader.kit().run(request);
-      assertThat(leader.sentTo(P2, AppendEntries.class)).hasSize(1);
-      leader.kit().run(proposal("x".repeat(100)));
-      assertThat(leader.sentTo(P2, AppendEntries.class)).hasSize(3);
-    }
-
-    @Test
-    @DisplayName("the entry that does not fit into a batch starts the next batch")
-    void noRemainder() {
-      var leader = given().withSettings("replication.max-batch-size = 200").replicatingLeader();
-      var request = proposal("x".repeat(60));
-      for (var i = 0; i < 5; i++) {
-        leader.kit().run(request);
-      }
-      leader.receives(request);
-      assertThat(leader.sentTo(P2, AppendEntries.class))
-          .map(message -> message.entries().size())
-          .containsExactly(2, 2, 2);
+      assertThat(leader.sentTo(P2, AppendEntries.class)).hasSize(2);
     }
 
     @Test
