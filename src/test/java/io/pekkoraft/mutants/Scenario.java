@@ -100,6 +100,8 @@ enum Scenario implements SeededScenario {
   ROUND_TRIP(1, new UnitTests("core.common.digest.RoundTripTest")),
   ORDER_OF_SETS(1, new UnitTests("core.common.digest.RoundTripTest#unmodifiableViews")),
   STORED_VALUES(1, new UnitTests("core.common.jackson.StoredValuesTest")),
+  REUSED_PARSER(1, new UnitTests("core.common.jackson.CborStreamsTest")),
+  REQUEST_BATCH(1, new UnitTests("core.raft.leader.RequestBatchTest")),
   SEALED_TYPE(1, new UnitTests("core.common.digest.RoundTripTest#sealedType")),
   CHANGED_ORDER(1, new UnitTests("core.common.digest.RoundTripTest#changedOrder")),
   ROUND_TRIP_SCHEDULE(1, new UnitTests("core.raft.feature.roundtrip.StateRoundTripsTest")),

@@ -20,6 +20,26 @@ final class ValueMutants {
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
+            "serialized once: the bytes after a value are read as the next value",
+            SAME,
+            Scenario.REUSED_PARSER,
+            edit("CborStreams", "&& parser.releaseBuffered(DISCARD) == 0", "")),
+        mutant(
+            "serialized once: a value is written into the unclosed object of the previous value",
+            SAME,
+            Scenario.REUSED_PARSER,
+            edit("CborStreams", "&& generator.getOutputContext().inRoot()", "")),
+        mutant(
+            "serialized once: two leaders apply the same copy of a command",
+            SAME,
+            Scenario.REQUEST_BATCH,
+            edit("SerializedCommand", "copy = null;", "")),
+        mutant(
+            "serialized once: a command enters the log although nobody has read it back",
+            SAME,
+            Scenario.REQUEST_BATCH,
+            edit("SerializedCommand", "taken == null ? codec.readBack(bytes) : taken", "taken")),
+        mutant(
             "a value of a sealed type is written without the name of its subtype",
             SAME,
             Scenario.SEALED_TYPE,

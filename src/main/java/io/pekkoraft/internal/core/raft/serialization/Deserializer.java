@@ -58,7 +58,7 @@ public final class Deserializer implements Extension {
     this.serialization = SerializationExtension.get(system);
     this.valueSerializer = CborValueSerializer.of(serialization);
     this.declaredResults = new DeclaredResults(serialization);
-    this.knownClasses = new KnownClasses(valueSerializer);
+    this.knownClasses = new KnownClasses(serialization);
     this.lacksRemoting = NoActorRefs.appliesTo(system.settings().config());
   }
 

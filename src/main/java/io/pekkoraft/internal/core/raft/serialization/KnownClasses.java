@@ -4,11 +4,13 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import io.pekkoraft.internal.core.common.jackson.CborStreams;
 import io.pekkoraft.internal.core.common.jackson.RenamedFields;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
+import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,7 @@ final class KnownClasses {
   private static final int MAJOR_TYPE = 0xE0;
   private static final int MAP = 0xA0;
 
+  private final Serialization serialization;
   private final CborValueSerializer serializer;
   private final CborStreams streams;
   private final boolean isCompressing;
@@ -40,9 +43,10 @@ final class KnownClasses {
     }
   }
 
-  KnownClasses(CborValueSerializer serializer) {
-    this.serializer = serializer;
-    this.streams = new CborStreams(serializer.objectMapper());
+  KnownClasses(Serialization serialization) {
+    this.serialization = serialization;
+    this.serializer = CborValueSerializer.of(serialization);
+    this.streams = new CborStreams(JacksonSerializers.mapperOf(serializer).orElseThrow());
     this.isCompressing = serializer.isCompressing();
   }
 
@@ -100,7 +104,7 @@ final class KnownClasses {
     for (var reader : readers) {
       if (reader.canRead(payload)) {
         return Serialization$.MODULE$.withTransportInformation(
-            serializer.system(), () -> readChecked(reader, payload));
+            serialization.system(), () -> readChecked(reader, payload));
       }
     }
     return null;
