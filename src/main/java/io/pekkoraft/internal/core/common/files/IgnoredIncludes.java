@@ -1,7 +1,8 @@
 package io.pekkoraft.internal.core.common.files;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigOrigin;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigValueType;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,12 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that Typesafe Config has silently ignored an include of one of this library's
@@ -48,24 +46,36 @@ public final class IgnoredIncludes {
    *     files was not loaded because an include was ignored
    */
   public static void refuse(Config config, ClassLoader loader) {
-    var resources = sources(config, ConfigOrigin::resource, "config.resource");
+    var files = new HashSet<String>();
+    var resources = new HashSet<String>();
+    addSources(config.root(), files, resources);
+    // A source that contains only includes is not the origin of any value.
+    addIfPresent(files, System.getProperty("config.file"));
+    addIfPresent(resources, System.getProperty("config.resource"));
     var check = new IgnoredIncludes(loader, resources);
-    sources(config, ConfigOrigin::filename, "config.file").forEach(check::checkFile);
+    files.forEach(check::checkFile);
     resources.forEach(check::checkResource);
   }
 
   /**
-   * Returns the names of the files or resources from which the values of the configuration come.
-   * The value of the system property {@code property} is added, because a source that contains only
-   * includes is not the origin of any value and would otherwise be missed.
+   * Adds the names of the files and resources from which the values of a section come. {@code
+   * Config.entrySet} would take longer, because it renders the path of each of Pekko's settings.
    */
-  private static Set<String> sources(
-      Config config, Function<ConfigOrigin, String> nameOf, String property) {
-    return Stream.concat(
-            config.entrySet().stream().map(it -> nameOf.apply(it.getValue().origin())),
-            Stream.of(System.getProperty(property)))
-        .filter(Objects::nonNull)
-        .collect(Collectors.toSet());
+  private static void addSources(ConfigObject section, Set<String> files, Set<String> resources) {
+    for (var value : section.values()) {
+      if (value instanceof ConfigObject inner) {
+        addSources(inner, files, resources);
+      } else if (value.valueType() != ConfigValueType.NULL) {
+        addIfPresent(files, value.origin().filename());
+        addIfPresent(resources, value.origin().resource());
+      }
+    }
+  }
+
+  private static void addIfPresent(Set<String> names, @Nullable String name) {
+    if (name != null) {
+      names.add(name);
+    }
   }
 
   private void checkFile(String file) {

@@ -18,13 +18,13 @@ public final class UnknownSettingsCheck {
   private static final String ROOT = "pekko-raft";
 
   /**
-   * The keys that {@code reference.conf} lists under {@code pekko-raft}. The file is parsed
-   * directly, because {@code ConfigFactory.defaultReference} also contains the system properties.
+   * The keys that {@code reference.conf} lists under {@code pekko-raft}. Unlike {@code
+   * ConfigFactory.defaultReference}, the unresolved form lacks the system properties. Typesafe
+   * Config has normally cached it, so the files are not parsed again.
    */
   private static final Set<String> LISTED =
       keysOf(
-          ConfigFactory.parseResources(
-                  UnknownSettingsCheck.class.getClassLoader(), "reference.conf")
+          ConfigFactory.defaultReferenceUnresolved(UnknownSettingsCheck.class.getClassLoader())
               .getConfig(ROOT));
 
   /**

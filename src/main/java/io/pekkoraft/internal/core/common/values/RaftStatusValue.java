@@ -48,10 +48,21 @@ public record RaftStatusValue(
 
   /** Returns the status of a peer that has not read its stored Raft state yet. */
   public static RaftStatusValue recovering(PeerId id, String group) {
+    return withoutLog(id, group, Role.RECOVERING, false, Optional.empty());
+  }
+
+  /** Returns the status of a peer that belongs to no group yet, for the reason {@code problem}. */
+  public static RaftStatusValue joining(
+      PeerId id, String group, boolean incarnationMismatch, String problem) {
+    return withoutLog(id, group, Role.JOINING, incarnationMismatch, Optional.of(problem));
+  }
+
+  private static RaftStatusValue withoutLog(
+      PeerId id, String group, Role role, boolean incarnationMismatch, Optional<String> problem) {
     return new RaftStatusValue(
         id,
         group,
-        Role.RECOVERING,
+        role,
         Term.ZERO,
         Optional.empty(),
         Optional.empty(),
@@ -61,10 +72,10 @@ public record RaftStatusValue(
         LogIndex.ZERO,
         Collections.emptySortedMap(),
         VersionedConfiguration.initial(Configuration.NONE),
-        false,
+        incarnationMismatch,
         LogIndex.ZERO,
         GroupId.NONE,
-        Optional.empty(),
+        problem,
         false,
         Optional.empty(),
         Term.ZERO,

@@ -366,14 +366,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   private RaftStatus status() {
-    var recovering = RaftStatusValue.recovering(setup.id(), setup.group());
     return formation
         .map(it ->
-            recovering
-                .withRole(RaftStatus.Role.JOINING)
-                .withIncarnationMismatch(it.hasIncarnationMismatch())
-                .withGroupProblem(Optional.of(it.problem())))
-        .orElse(recovering);
+            RaftStatusValue.joining(
+                setup.id(), setup.group(), it.hasIncarnationMismatch(), it.problem()))
+        .orElse(RaftStatusValue.recovering(setup.id(), setup.group()));
   }
 
   private Behavior<RaftMessage> onStop() {
