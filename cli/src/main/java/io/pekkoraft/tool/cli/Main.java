@@ -71,7 +71,7 @@ public final class Main implements Runnable {
 
   public static void main(String[] args) {
     var exitCode =
-        execute(commandLine().setOut(StandardOutput.ofProcess()), args, Arguments::restore);
+        execute(commandLine(args).setOut(StandardOutput.ofProcess()), args, Arguments::restore);
     // Exit only after a failure, because a server that the command has started must keep running.
     if (exitCode != ExitCode.OK) {
       System.exit(exitCode);
@@ -80,13 +80,13 @@ public final class Main implements Runnable {
 
   /**
    * Runs a command with the given output streams, and returns its exit code. This method is for
-   * tests.
+   * tests and for the {@link TrainingRun}.
    *
    * @param terminal replaces the user: it receives each question and returns the answer
    */
   static int run(
       OutputStream out, PrintWriter err, UnaryOperator<String> terminal, String... args) {
-    var commandLine = commandLine().setOut(StandardOutput.to(out)).setErr(err);
+    var commandLine = commandLine(args).setOut(StandardOutput.to(out)).setErr(err);
     commandLine.<Main>getCommand().terminal = terminal;
     return execute(commandLine, args, given -> given);
   }
@@ -118,10 +118,16 @@ public final class Main implements Runnable {
     }
   }
 
-  static CommandLine commandLine() {
+  /** Returns a parser for the given arguments, or for all commands if there are no arguments. */
+  static CommandLine commandLine(String... args) {
     var main = new CommandLine(new Main());
-    CommandGroup.addAll(main, GROUPS);
-    CommandGroup.addAll(main.getSubcommands().get("ctl"), CtlCommand.GROUPS);
+    // The script for completion lists all commands.
+    var needsAll = args.length == 0 || args[0].equals("generate-completion");
+    CommandGroup.addTo(main, GROUPS, needsAll ? List.of() : List.of(args[0]));
+    if (main.getSubcommands().get("ctl") instanceof CommandLine ctl) {
+      var isSelected = !needsAll && args[0].equals("ctl");
+      CommandGroup.addTo(ctl, CtlCommand.GROUPS, isSelected ? List.of(args) : List.of());
+    }
     return main.setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(PeerId.class, Main::peerId)
         .setUsageHelpAutoWidth(true)

@@ -50,6 +50,25 @@ class MainTest {
   }
 
   @Test
+  @DisplayName("only the commands that the arguments name are inspected")
+  void inspectsNamedCommands() {
+    var main = Main.commandLine("ctl", "-e", "http://127.0.0.1:1", "status");
+    assertThat(main.getSubcommands()).containsOnlyKeys("ctl");
+    assertThat(main.getSubcommands().get("ctl").getSubcommands()).containsOnlyKeys("status");
+  }
+
+  @Test
+  @DisplayName("the help, suggestions and completion also cover commands that were not named")
+  void coversAllCommands() {
+    var help = Shell.run("ctl", "--help").out();
+    assertThat(Shell.run("ctl", "--help", "explain").out()).isEqualTo(help);
+    assertThat(Shell.run("ctl", "-e", "no url", "explain").exits(ExitCode.USAGE).err())
+        .contains(help.substring(help.indexOf("See:"), help.indexOf("Exit codes:")));
+    assertThat(Shell.run("ctl", "statsu").err()).containsPattern("Did you mean.* status");
+    assertThat(Shell.run("generate-completion").out()).contains("declare-lost", "migrate");
+  }
+
+  @Test
   @DisplayName("a command with subcommands of its own lists them, and needs one")
   void listsOwnSubcommands() {
     assertThat(Shell.run("ctl", "placement", "--help").out())
