@@ -157,6 +157,19 @@
               </resources>
             </configuration>
           </execution>
+          <execution>
+            <!-- The script target/pekko-raft, which runs the executable jar. -->
+            <id>launcher</id>
+            <phase>package</phase>
+            <goals><goal>copy-resources</goal></goals>
+            <configuration>
+              <skip>${executable.skip}</skip>
+              <outputDirectory>${root}/target</outputDirectory>
+              <resources>
+                <resource><directory>src/main/sh</directory></resource>
+              </resources>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

@@ -55,4 +55,4 @@ jobs:
         run: |
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Pekko Raft ${GITHUB_REF_NAME#v}" \
             --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)." \
-            target/release/*-bundle.zip target/pekko-raft.jar
+            target/release/*-bundle.zip target/pekko-raft.jar target/pekko-raft

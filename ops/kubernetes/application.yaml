@@ -1,6 +1,6 @@
-# The reference application (samples/) on three or more pods with a volume each. Its image has sh,
-# curl, the jars in /app, and the command line as /tool/pekko-raft.jar. Requires the secrets
-# shop-admin, shop-archive and shop-tls: see docs/operations/deployment.md.
+# The reference application (samples/) on three or more pods with a volume each. samples/Dockerfile
+# builds its image, which has sh, curl, the jars in /app, and the command line in /tool. Requires the
+# secrets shop-admin, shop-archive and shop-tls: see docs/operations/deployment.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -228,7 +228,8 @@ spec:
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
             - -Djava.security.properties=/config/java.security
-            - --class-path=/app/*
+            # The class path and the AOT cache: see samples/Dockerfile.
+            - "@/app/shop.options"
             - shop.Shop
           # ARCHIVE, the location of the continuous archive, and the variables of the AWS SDK.
           envFrom:

@@ -28,7 +28,8 @@ spec:
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
             - -Djava.security.properties=/config/java.security
-            - --class-path=/app/*
+            # The class path and the AOT cache: see samples/Dockerfile.
+            - "@/app/shop.options"
             - shop.Shop
           # ARCHIVE, the location of the continuous archive, and the variables of the AWS SDK.
           envFrom:

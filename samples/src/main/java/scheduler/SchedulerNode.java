@@ -3,6 +3,7 @@ package scheduler;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.javadsl.RaftClient;
+import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.lock.LockException;
 import io.pekkoraft.lock.Locks;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -17,9 +18,11 @@ public final class SchedulerNode {
   private SchedulerNode() {}
 
   public static void main(String[] args) {
-    var system =
-        ActorSystem.create(Behaviors.empty(), "scheduler", ConfigFactory.load("scheduler"));
+    start(ActorSystem.create(Behaviors.empty(), "scheduler", ConfigFactory.load("scheduler")));
+  }
 
+  /** Starts the groups and the worker, and returns the group of the jobs. */
+  static RaftGroup start(ActorSystem<?> system) {
     var lockGroup = ClusterRaft.get(system).init("locks", Locks::stateMachine);
     var locks = Locks.start(system, lockGroup);
 
@@ -27,6 +30,7 @@ public final class SchedulerNode {
     jobs.spawnWhileLeader("reporter", term -> Reporter.create(term, jobs, Reporter::log));
     new Worker(system, locks, RaftClient.start(jobs)).run();
     announce(locks, "node-" + system.settings().config().getString("NODE"));
+    return jobs;
   }
 
   /**
@@ -41,13 +45,12 @@ public final class SchedulerNode {
               LOG.info("Holding {} with token {}.", name, lock.token());
               return lock.lost();
             })
-        .whenComplete(
-            (loss, failure) -> {
-              var cause = failure == null ? loss : failure;
-              LOG.warn(cause.getMessage());
-              if (cause instanceof LockException e && e.reason() != LockException.Reason.CLOSED) {
-                announce(locks, name);
-              }
-            });
+        .whenComplete((loss, failure) -> {
+          var cause = failure == null ? loss : failure;
+          LOG.warn(cause.getMessage());
+          if (cause instanceof LockException e && e.reason() != LockException.Reason.CLOSED) {
+            announce(locks, name);
+          }
+        });
   }
 }

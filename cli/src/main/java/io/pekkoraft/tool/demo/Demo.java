@@ -49,12 +49,14 @@ public final class Demo {
   /**
    * Starts the demo, and returns when the demo accepts requests. The demo keeps running until the
    * process exits.
+   *
+   * @return the port of the HTTP server
    */
-  public static void start(Config config) {
+  public static int start(Config config) {
     var system = ActorSystem.create(Behaviors.empty(), "demo", config);
     var launcher = Launcher.ofDemo(system);
     launcher.printEvents(RaftEventPrinter::line);
-    launcher.start(() -> {
+    return launcher.start(() -> {
       var group = spawnGroup(system);
       launcher.onStop(group::stop);
       return new Launcher.Running(
