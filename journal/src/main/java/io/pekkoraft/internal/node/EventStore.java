@@ -35,6 +35,8 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -53,6 +55,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class EventStore {
   private static final Duration BIAS_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(10);
 
   private final ActorSystem<?> system;
   private final Settings settings;
@@ -118,7 +121,11 @@ public final class EventStore {
     this.replicas =
         Placement.hasDataDir(system) ? Optional.of(NodeStore.get(system)) : Optional.empty();
     replicas.ifPresent(this::open);
-    replicas.filter(own -> NodeEnvironment.of(system).isReal).ifPresent(this::checkArchiveLocation);
+    var hasUnknownArchive =
+        replicas
+            .filter(own -> NodeEnvironment.of(system).isReal)
+            .map(this::checkArchiveLocation)
+            .orElse(false);
     this.scrub = replicas.map(own -> new Scrub(system, settings.scrub(), own, placement));
     Health.get(system).require("wal", this::walProblems);
 
@@ -155,6 +162,9 @@ public final class EventStore {
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
     this.durableGate = DurableWriteGate.of(system, settings.archive().isPresent());
+    if (hasUnknownArchive) {
+      durableGate.awaitOwnership();
+    }
     Health.get(system).require("write-gate", durableGate::problems);
   }
 
@@ -168,17 +178,27 @@ public final class EventStore {
     own.open();
   }
 
-  private void checkArchiveLocation(NodeStore own) {
-    if (settings.archive().isPresent() && own.hasFiles()) {
-      var groupIds =
-          own.replicas().stream()
-              .map(replica -> replica.stored().group())
-              .filter(id -> !id.equals(GroupId.NONE))
-              .map(GroupId::value)
-              .collect(Collectors.toSet());
-      RestoredLocationCheck.run(
-          DataDirectory.of(system), settings.archive().get().location(), groupIds);
+  /** Returns true if the node must reject writes until it knows that the archive is its own. */
+  private boolean checkArchiveLocation(NodeStore own) {
+    if (settings.archive().isEmpty() || !own.hasFiles()) {
+      return false;
     }
+    var groupIds =
+        own.replicas().stream()
+            .map(replica -> replica.stored().group())
+            .filter(id -> !id.equals(GroupId.NONE))
+            .map(GroupId::value)
+            .collect(Collectors.toSet());
+    var directory = DataDirectory.of(system);
+    var location = settings.archive().get().location();
+    RestoredLocationCheck.run(directory, location, groupIds);
+    // An outage of the archive must not keep a node from starting.
+    return CompletableFuture.supplyAsync(
+            () -> RestoredLocationCheck.hasUnknownArchive(directory, location, groupIds),
+            Thread::startVirtualThread)
+        .exceptionally(_ -> false)
+        .completeOnTimeout(false, ARCHIVE_PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
   }
 
   /**

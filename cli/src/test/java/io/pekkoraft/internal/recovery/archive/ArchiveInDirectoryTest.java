@@ -192,6 +192,7 @@ class ArchiveInDirectoryTest {
 
     var node = systems.start("new", archiving() + ONE_GROUP);
 
+    assertThat(PeerRegistry.get(node).gate().refusal()).as("from the start").isPresent();
     awaitValue(
         () -> await(Health.get(node).ready()).toString(), it -> it.contains("has no backup"));
     var client = JournalNode.get(node).client();

@@ -209,7 +209,8 @@ public final class ArchiveNode {
             segments.schedule(),
             segments.mailbox(),
             this::onNewGeneration,
-            new ForeignArchiveGuard(refusal -> orderlyStop().setForeignArchive(refusal)));
+            new ForeignArchiveGuard(
+                durableGate.foreignArchive(), refusal -> orderlyStop().setForeignArchive(refusal)));
     this.backgroundTasks =
         new BackgroundTasks(
             archive, cluster, archiver, settings, environment, bases.schedule(), throttle());

@@ -450,6 +450,12 @@ public final class DurableWriteGate {
     reason.ifPresent(it -> LOG.error("{}", it));
   }
 
+  /** Rejects writes until the {@link ForeignArchiveGuard} decides. Call this before peers start. */
+  public void awaitOwnership() {
+    foreignArchive = ForeignArchiveGuard.UNCONFIRMED;
+    updateGate();
+  }
+
   /** Returns the objection of the {@link ForeignArchiveGuard}. This method is thread-safe. */
   Optional<String> foreignArchive() {
     return foreignArchive;

@@ -38,7 +38,7 @@ public final class RestoredLocationCheck {
     }
     try (var archive = Archive.at(location)) {
       var absolute = archive.store().absoluteLocation();
-      if (LastSeenSegment.in(dataDirectory, absolute, List.of()).segmentId().isEmpty()
+      if (isUnused(dataDirectory, archive)
           && isForeign(archive, groupIds, source.get().equals(absolute))) {
         throw new IllegalStateException(
             "This node was restored or promoted, so it belongs to a new cluster, but the archive in"
@@ -49,6 +49,23 @@ public final class RestoredLocationCheck {
                 + " a base backup: pekko-raft.archive.location = \"NEW-LOCATION\"");
       }
     }
+  }
+
+  /**
+   * Returns true if the node has never confirmed a segment at the location, and the archive there
+   * has none of its groups. A new node can't tell yet whether it will join the archive's cluster or
+   * found another one. This method blocks, and returns false if the archive is unreadable.
+   */
+  public static boolean hasUnknownArchive(
+      String dataDirectory, String location, Set<Long> groupIds) {
+    try (var archive = Archive.at(location)) {
+      return isUnused(dataDirectory, archive) && isForeign(archive, groupIds, false);
+    }
+  }
+
+  private static boolean isUnused(String dataDirectory, Archive archive) {
+    var location = archive.store().absoluteLocation();
+    return LastSeenSegment.in(dataDirectory, location, List.of()).segmentId().isEmpty();
   }
 
   private static Optional<String> sourceOf(String dataDirectory) {

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.store.TestEvents;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -114,5 +117,31 @@ class ForeignArchiveGuardTest extends ArchiveFixture {
       member.restart();
       assertAcceptsWritesDespite("a copy of its disks has run");
     }
+  }
+
+  @Test
+  @DisplayName("a node that found an unknown archive accepts writes once another node has used one")
+  void unconfirmed() {
+    var changes = new ArrayList<Optional<String>>();
+    var guard = new ForeignArchiveGuard(ForeignArchiveGuard.UNCONFIRMED, changes::add);
+
+    guard.onReports(List.of(reportBeforeFirstRound(Optional.empty())));
+    assertThat(changes).isEmpty();
+
+    guard.onReports(List.of(reportBeforeFirstRound(Optional.of(catalog().segmentId()))));
+    assertThat(changes).containsExactly(Optional.empty());
+  }
+
+  private ArchiveReport reportBeforeFirstRound(Optional<SegmentId> seen) {
+    var own = cluster.members.getFirst().archiver.report().orElseThrow();
+    return new ArchiveReport(
+        own.location(),
+        seen,
+        own.identityMatch(),
+        Optional.empty(),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.of(false));
   }
 }

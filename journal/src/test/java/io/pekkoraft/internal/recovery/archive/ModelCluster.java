@@ -290,7 +290,7 @@ final class ModelCluster {
               rounds,
               Runnable::run,
               () -> {},
-              new ForeignArchiveGuard(it -> writeRefusal = it));
+              new ForeignArchiveGuard(Optional.empty(), it -> writeRefusal = it));
       writeRefusal = Optional.empty();
       archiver.open();
       var throttle = new Throttle(Long.MAX_VALUE, nanoTime);
