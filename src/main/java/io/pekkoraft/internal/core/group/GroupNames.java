@@ -4,8 +4,11 @@ import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
@@ -88,7 +91,14 @@ public final class GroupNames implements Extension {
   }
 
   private boolean hasData(String name) {
-    var prefix = PeerPersistence.ID_PREFIX + name + "/";
-    return WalExtension.stored(system).keySet().stream().anyMatch(id -> id.startsWith(prefix));
+    return withData().contains(name);
+  }
+
+  /** Returns the groups that have data in this node's embedded journal. This method may block. */
+  public Set<String> withData() {
+    return WalExtension.stored(system).keySet().stream()
+        .filter(id -> id.startsWith(PeerPersistence.ID_PREFIX) && id.contains("/"))
+        .map(id -> id.substring(PeerPersistence.ID_PREFIX.length(), id.indexOf('/')))
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 }

@@ -256,7 +256,7 @@ class BackupAndRestoreTest {
     var first = systems.start("first", SETTINGS);
     await(Notebook.write(first, "Note|1", "d"));
     var kept = last(notesAfter(first, withinBackup));
-    await(RaftStore.get(first).backups().create(directory));
+    await(RaftStore.get(first).backups().withoutGroups(Set.of("sum")).create(directory));
     PersistenceSystems.stop(first);
 
     restore(directory, shared.resolve("second")).exits(0);

@@ -135,7 +135,7 @@ public final class BackupNode implements Extension {
     RaftNode.find(system).ifPresent(own -> others.remove(own.address()));
     return remoteGroups()
         .map(it -> it.survey(others, answers))
-        .orElse(CompletableFuture.completedFuture(RemotePlainGroups.Survey.NONE))
+        .orElseGet(() -> RemotePlainGroups.surveyAlone(system))
         .thenApply(survey -> {
           lastSurvey = Optional.of(survey);
           return survey;
@@ -157,11 +157,13 @@ public final class BackupNode implements Extension {
   }
 
   /**
-   * Returns true unless each of the named nodes is known to answer or to have left the cluster. It
-   * asks in the background, like {@link #hasPlainGroups}.
+   * Returns true unless each of the named nodes is known to answer and to run its groups, or to
+   * have left the cluster. It asks in the background, like {@link #hasPlainGroups}.
    */
   public boolean mayBeSilent(List<String> nodes) {
-    return recentSurvey().map(it -> it.silent().stream().anyMatch(nodes::contains)).orElse(true);
+    return recentSurvey()
+        .map(it -> it.incomplete().stream().anyMatch(nodes::contains))
+        .orElse(true);
   }
 
   private Optional<RemotePlainGroups.Survey> recentSurvey() {

@@ -49,7 +49,8 @@ final class PlainGroupSearch {
 
   /**
    * Returns the nodes that run each wanted group. The result fails if a node that is not excluded
-   * does not answer, if a group of the last backup is missing, or if a name is ambiguous.
+   * does not answer, if a group has data but does not run, if a group of the last backup is
+   * missing, or if a name is ambiguous.
    */
   CompletableFuture<SortedMap<String, List<Address>>> find(BooleanSupplier isCancelled) {
     return BackupRetries.patiently(
@@ -62,18 +63,19 @@ final class PlainGroupSearch {
   }
 
   /**
-   * Works like {@link #find}, but tolerates silent nodes, because the journal's archive may need a
-   * base backup before they return. The archive records these {@link #silentNodes}.
+   * Works like {@link #find}, but tolerates silent nodes and nodes with stopped groups, because the
+   * journal's archive may need a base backup before they return. The archive records these {@link
+   * #silentNodes}.
    */
   CompletableFuture<SortedMap<String, List<Address>>> findForArchive() {
     return node.surveyPlainGroups(answers)
         .thenApply(survey -> {
-          tolerated = survey.silent();
+          tolerated = survey.incomplete();
           if (!tolerated.isEmpty()) {
             LOG.warn(
-                "The nodes {} do not report their plain groups, so this base backup lacks any plain"
-                    + " group that runs only there.",
-                survey.silent());
+                "The nodes {} do not report their plain groups or have not spawned them, so this"
+                    + " base backup lacks any plain group that runs only there.",
+                tolerated);
           }
           return hostsOf(survey);
         });
@@ -92,6 +94,15 @@ final class PlainGroupSearch {
               + " do not report their plain groups, because they are unreachable, run release 0.4.0"
               + " or lack the cluster module. "
               + BackupExclusions.adviceFor(silent));
+    }
+    for (var group : survey.stopped().entrySet()) {
+      if (isWanted(group.getKey())) {
+        throw RemotePlainGroups.missing(
+            group.getKey(),
+            "Node "
+                + group.getValue()
+                + " has its data, but no node runs it. Spawn the group, or delete it.");
+      }
     }
     return survey;
   }

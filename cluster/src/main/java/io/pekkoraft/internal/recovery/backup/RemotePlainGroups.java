@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
+import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -52,8 +53,10 @@ final class RemotePlainGroups {
    *
    * @param id the {@link GroupId}, or the value of {@link GroupId#NONE} if the peer does not know
    *     it
+   * @param isStopped true if the node has only the peer's data, for example because the application
+   *     has not spawned the peer yet
    */
-  record Running(String name, long id) {}
+  record Running(String name, long id, boolean isStopped) {}
 
   /** A snapshot that includes all commands that were acknowledged before it was requested. */
   record Offer(PeerId peer, SnapshotMeta snapshot, List<String> voters, boolean isLocal) {}
@@ -67,10 +70,17 @@ final class RemotePlainGroups {
    * @param hosts the nodes that run each group, by the group's name
    * @param ambiguous the names under which different nodes run different groups
    * @param silent the names of the nodes that have not answered
+   * @param stopped for each group that runs nowhere, the name of a node that has its data
    */
   record Survey(
-      SortedMap<String, List<Address>> hosts, Set<String> ambiguous, List<String> silent) {
-    static final Survey NONE = new Survey(new TreeMap<>(), Set.of(), List.of());
+      SortedMap<String, List<Address>> hosts,
+      Set<String> ambiguous,
+      List<String> silent,
+      SortedMap<String, String> stopped) {
+    /** Returns the nodes whose plain groups a backup would not include in full. */
+    List<String> incomplete() {
+      return Stream.concat(silent.stream(), stopped.values().stream()).distinct().toList();
+    }
   }
 
   RemotePlainGroups(ActorSystem<?> system, RaftNode node) {
@@ -90,12 +100,41 @@ final class RemotePlainGroups {
   }
 
   private CompletionStage<Running[]> list() {
-    var groups = BackupSource.plainGroups(system).stream().map(this::describe).toList();
-    return CompletionStages.all(groups).thenApply(all -> all.toArray(Running[]::new));
+    var running = BackupSource.plainGroups(system);
+    return CompletionStages.all(running.stream().map(this::describe).toList())
+        .thenCombine(
+            stoppedIn(system, running),
+            (described, stopped) ->
+                Stream.concat(
+                        described.stream(),
+                        stopped.stream().map(it -> new Running(it, GroupId.NONE.value(), true)))
+                    .toArray(Running[]::new));
+  }
+
+  private static CompletableFuture<List<String>> stoppedIn(
+      ActorSystem<?> system, List<String> running) {
+    return CompletableFuture.supplyAsync(
+        () ->
+            GroupNames.get(system).withData().stream()
+                .filter(it -> BackupSource.isWanted(system, it) && !running.contains(it))
+                .toList(),
+        RaftDispatchers.blocking(system));
+  }
+
+  /** Returns the survey of an actor system that has no other nodes. */
+  static CompletableFuture<Survey> surveyAlone(ActorSystem<?> system) {
+    return stoppedIn(system, BackupSource.plainGroups(system))
+        .thenApply(groups -> {
+          var stopped = new TreeMap<String, String>();
+          groups.forEach(group -> stopped.put(group, system.name()));
+          return new Survey(new TreeMap<>(), Set.of(), List.of(), stopped);
+        });
   }
 
   private CompletionStage<Running> describe(String group) {
-    return new LocalSnapshots(system).idOf(group).thenApply(id -> new Running(group, id.value()));
+    return new LocalSnapshots(system)
+        .idOf(group)
+        .thenApply(id -> new Running(group, id.value(), false));
   }
 
   private CompletionStage<Offer> take(String group) {
@@ -132,11 +171,17 @@ final class RemotePlainGroups {
           var ids = new HashMap<String, Long>();
           var ambiguous = new TreeSet<String>();
           var silent = new ArrayList<String>();
+          var stopped = new TreeMap<String, String>();
           for (var host : nodes) {
+            var name = others.getOrDefault(host, nameOf(host));
             if (!answers.containsKey(host)) {
-              silent.add(others.getOrDefault(host, nameOf(host)));
+              silent.add(name);
             }
             for (var group : answers.getOrDefault(host, List.of())) {
+              if (group.isStopped()) {
+                stopped.putIfAbsent(group.name(), name);
+                continue;
+              }
               hosts.computeIfAbsent(group.name(), _ -> new ArrayList<>()).add(host);
               if (group.id() != GroupId.NONE.value()
                   && ids.computeIfAbsent(group.name(), _ -> group.id()) != group.id()) {
@@ -144,7 +189,8 @@ final class RemotePlainGroups {
               }
             }
           }
-          return new Survey(hosts, ambiguous, silent);
+          stopped.keySet().removeAll(hosts.keySet());
+          return new Survey(hosts, ambiguous, silent, stopped);
         });
   }
 

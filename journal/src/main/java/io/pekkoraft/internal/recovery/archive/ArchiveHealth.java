@@ -90,9 +90,10 @@ final class ArchiveHealth {
             warnings.add(
                 "The newest base backup lacks any plain group that runs only on the nodes "
                     + nodes
-                    + ", because they did not answer. The archive adds such groups once these"
-                    + " nodes are reachable, run release 0.5.0 or later, and have the cluster"
-                    + " module."));
+                    + ", because they did not answer or had not spawned it. The archive adds such"
+                    + " groups once these nodes are reachable, run release 0.5.0 or later, have the"
+                    + " cluster module, and have spawned or deleted each group of which they have"
+                    + " data."));
     if (catalog.currentChain().isPresent() && !catalog.times().isNewestTrusted()) {
       warnings.add(
           "The archive's newest times are uncertain, because a clock has jumped or the nodes'"

@@ -156,6 +156,21 @@ class RemotePlainGroupTest {
   }
 
   @Test
+  @DisplayName("a backup names a group that has data but does not run, unless it is excluded")
+  void notSpawned() throws Exception {
+    nodes = new ClusterNodes(directory, "pekko-raft.placement.replicas = 1");
+    nodes.start("n1", directory.resolve("n1"));
+    nodes.initAll();
+    await(spawn("n1", "deleted").delete());
+    await(spawn("n1", "sum").stop());
+
+    assertThatThrownBy(() -> backUp("n1", "backup"))
+        .hasMessageContainingAll("plain group sum", "no node runs it", "--without-group sum");
+    var tolerant = Backups.of(nodes.system("n1")).withoutGroups(Set.of("sum"));
+    assertThat(await(tolerant.create(directory.resolve("backup"))).plainGroups()).isEmpty();
+  }
+
+  @Test
   @DisplayName("a backup and the archive include the plain groups of other nodes, or name them")
   void otherNodes() throws Exception {
     var archive = directory.resolve("archive").toString();
