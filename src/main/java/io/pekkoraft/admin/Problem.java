@@ -379,6 +379,12 @@ public record Problem(
     ERASURE_WAITING(Severity.WARNING),
 
     /**
+     * A restore or a forced promotion has brought back data that the former cluster had erased,
+     * such as rows of a view. The problem ends with the next erasure that names no entity.
+     */
+    ERASED_DATA_RESTORED(Severity.WARNING),
+
+    /**
      * The problem was reported by a newer version, for example during a rolling upgrade, and has a
      * kind that does not exist in this version.
      */

@@ -135,10 +135,14 @@ class EraseCommandTest {
       assertThat(secret.filesIn(data)).isEmpty();
       start(systems, "new", "");
       assertThat(ctl("entities").out()).contains(BOB).doesNotContain(ANN);
+      awaitValue(() -> ctl("status").err(), it -> it.contains("brought back erased data"));
       append(ANN, "Another Ann");
       startView();
       await(RaftStore.get(system).projections().rebuild("names", /* force= */ false));
       awaitValue(() -> ctl("rows names").out(), rows -> rows.contains("Another Ann"));
+      ctl("erase --yes --force").exits(0);
+      awaitValue(() -> ctl("status").err(), it -> !it.contains("brought back erased data"));
+      assertThat(data.resolve("erased-data-returned")).doesNotExist();
     }
   }
 }

@@ -97,7 +97,8 @@ class NodePluginTest {
     @Override
     public PluginUsage usage() {
       var query = new PluginUsage.Query("sample query", 2, 3);
-      return new PluginUsage(List.of(query), List.of(), Optional.empty(), List.of());
+      return new PluginUsage(
+          List.of(query), List.of(), Optional.empty(), List.of(), Optional.empty());
     }
 
     @Override

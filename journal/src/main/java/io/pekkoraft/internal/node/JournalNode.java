@@ -110,6 +110,11 @@ public final class JournalNode implements Extension {
     return maintenance.isPresent() ? NodeErasure.get(system).awaitedViews() : List.of();
   }
 
+  /** Describes the erased data that a restore has brought back to this node. */
+  public Optional<String> returnedData() {
+    return maintenance.flatMap(_ -> NodeErasure.get(system).returnedData());
+  }
+
   /** Returns the monitor of projections, or empty unless the journal has started. */
   public Optional<ProjectionMonitor> projections() {
     return maintenance.map(StoreMaintenance::projections);

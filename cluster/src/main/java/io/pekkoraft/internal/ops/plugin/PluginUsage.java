@@ -10,14 +10,16 @@ import java.util.Optional;
  * @param disputedGroups the groups whose replicas differ, without a majority that agrees
  * @param lateScrub advice for the operator, present if the scrub's passes take too long
  * @param viewsBlockingErasure the views for whose repair a requested erasure waits on this node
+ * @param returnedData describes erased data that a restore has brought back to this node
  */
 public record PluginUsage(
     List<Query> queries,
     List<String> disputedGroups,
     Optional<String> lateScrub,
-    List<String> viewsBlockingErasure) {
+    List<String> viewsBlockingErasure,
+    Optional<String> returnedData) {
   public static final PluginUsage NONE =
-      new PluginUsage(List.of(), List.of(), Optional.empty(), List.of());
+      new PluginUsage(List.of(), List.of(), Optional.empty(), List.of(), Optional.empty());
 
   /** A {@link ReaderLag} without the name of the node. Nodes exchange this record as JSON. */
   public record Query(String query, int readers, long lagMillis) {

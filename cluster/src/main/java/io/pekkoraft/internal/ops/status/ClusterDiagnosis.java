@@ -326,6 +326,12 @@ public final class ClusterDiagnosis {
                 + "`. Or delete the rows, and repeat `ctl erase` with --force.");
   }
 
+  static Problem ofReturnedData(String description) {
+    return Problem.of(
+            Kind.ERASED_DATA_RESTORED, "A restore has brought back erased data. " + description)
+        .withAdvice("Remove that data, and then run `pekko-raft ctl erase` without an entity.");
+  }
+
   static Problem ofLateScrub(String node, String advice) {
     var text = "The scrub of " + node + " does not finish within its interval.";
     return Problem.of(Kind.SCRUB_LATE, text).withNodes(List.of(node)).withAdvice(advice);

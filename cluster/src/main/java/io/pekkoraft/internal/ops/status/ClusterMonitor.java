@@ -206,7 +206,8 @@ public final class ClusterMonitor implements Extension {
                   gate.refusal(),
                   Optional.of(SharedSettings.of(system.settings().config())),
                   added.viewsBlockingErasure(),
-                  certificateWarning);
+                  certificateWarning,
+                  added.returnedData());
             });
   }
 

@@ -28,6 +28,7 @@ import java.util.Optional;
  * @param settings empty on a node with version 0.4.0
  * @param viewsBlockingErasure the views for whose repair a requested erasure waits on this node
  * @param certificateWarning present if a TLS certificate of the node expires soon or has expired
+ * @param returnedData describes erased data that a restore has brought back to this node
  */
 record NodeUsage(
     Optional<Disk> disk,
@@ -40,7 +41,8 @@ record NodeUsage(
     Optional<String> whyClosed,
     Optional<SharedSettings> settings,
     @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> viewsBlockingErasure,
-    Optional<String> certificateWarning) {
+    Optional<String> certificateWarning,
+    Optional<String> returnedData) {
   byte[] encode() {
     return AdminJson.write(this);
   }

@@ -278,7 +278,9 @@ final class StatusCollector {
     var settings = new TreeMap<String, SharedSettings>();
     byName.forEach((name, usage) -> usage.settings().ifPresent(it -> settings.put(name, it)));
     var views = byName.values().stream().flatMap(it -> it.viewsBlockingErasure().stream());
+    var returned = byName.values().stream().flatMap(it -> it.returnedData().stream());
     return Stream.of(
+            returned.distinct().map(ClusterDiagnosis::ofReturnedData),
             ClusterDiagnosis.ofClosedNodes(closed),
             SharedSettings.problems(settings),
             ClusterDiagnosis.ofOpenPorts(open),

@@ -104,7 +104,11 @@ public final class JournalPlugin implements NodePlugin {
     }
     ScrubStatus scrub = ScrubStatus.get(system);
     return new PluginUsage(
-        QueryUsage.of(system), scrub.disputed(), scrub.late(), journal().viewsBlockingErasure());
+        QueryUsage.of(system),
+        scrub.disputed(),
+        scrub.late(),
+        journal().viewsBlockingErasure(),
+        journal().returnedData());
   }
 
   @Override

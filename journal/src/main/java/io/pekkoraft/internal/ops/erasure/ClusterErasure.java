@@ -208,9 +208,15 @@ public final class ClusterErasure {
     if (own.isEmpty()) {
       return CompletableFuture.completedStage(Progress.ERASED);
     }
-    return call.begins()
-        ? own.get().request(call.id(), new ProjectionWait(call.entity(), call.isForced()))
-        : own.get().progress(call.id());
+    var answer =
+        call.begins()
+            ? own.get().request(call.id(), new ProjectionWait(call.entity(), call.isForced()))
+            : own.get().progress(call.id());
+    // The erasure of one entity is routine, and says nothing about what a restore brought back.
+    return answer.thenCompose(progress ->
+        progress.state() == State.ERASED && call.entity().isEmpty()
+            ? own.get().forgetReturnedData().thenApply(_ -> progress)
+            : CompletableFuture.completedStage(progress));
   }
 
   private CompletionStage<ErasureReport> askAll(Call call) {

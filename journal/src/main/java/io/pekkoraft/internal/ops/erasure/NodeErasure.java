@@ -1,15 +1,24 @@
 package io.pekkoraft.internal.ops.erasure;
 
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.JobActor;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
+import io.pekkoraft.internal.recovery.standby.ReturnedData;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -37,6 +46,8 @@ public final class NodeErasure implements Extension {
   private final ErasureSchedule schedule;
   private volatile Optional<Started> started = Optional.empty();
 
+  private volatile Optional<String> returnedData = Optional.empty();
+
   private record Started(ErasureJob job, JobActor<ErasureJob> actor) {}
 
   private NodeErasure(ActorSystem<?> system) {
@@ -59,9 +70,44 @@ public final class NodeErasure implements Extension {
    */
   public void start(
       NodeStore store, EventClient client, Scrub scrub, CheckpointService checkpoints) {
+    returnedData = readReturnedData();
     var node = new ErasingNode(system, store, client, scrub, checkpoints, schedule, this::wake);
     var job = new ErasureJob(node);
     started = Optional.of(new Started(job, new JobActor<>(system, "raft-erasure", job)));
+  }
+
+  private ChecksummedFile returnedDataFile() {
+    return ReturnedData.fileIn(Path.of(DataDirectory.of(system)));
+  }
+
+  private Optional<String> readReturnedData() {
+    try {
+      return returnedDataFile().read();
+    } catch (IOException _) { // The status shows this text without a token, so it omits the path.
+      return Optional.of("The file that describes this data is unreadable.");
+    }
+  }
+
+  /** Returns the description of the {@link ReturnedData} on this node. Does not block. */
+  public Optional<String> returnedData() {
+    return returnedData;
+  }
+
+  /** Ends the report of the {@link ReturnedData}, because the operator has removed that data. */
+  CompletionStage<Void> forgetReturnedData() {
+    if (returnedData.isEmpty()) {
+      return CompletableFuture.completedStage(null);
+    }
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            Files.deleteIfExists(returnedDataFile().path());
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          returnedData = Optional.empty();
+        },
+        RaftDispatchers.blocking(system));
   }
 
   private void wake() {

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The erasures that the nodes of a restore or of a forced promotion repeat before they finish. The
@@ -31,8 +32,16 @@ import java.util.function.Function;
 record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter) {
   static final RepeatedErasures NONE = new RepeatedErasures(List.of(), Optional.empty());
 
-  /** Returns the list on which the nodes have agreed. This method blocks. */
-  static RepeatedErasures agree(
+  /**
+   * The list on which the nodes have agreed.
+   *
+   * @param returnedData reads the archive's records once more, because rewriting the files can take
+   *     hours, and describes the {@link ReturnedData}. It blocks
+   */
+  record Agreed(RepeatedErasures erasures, Supplier<Optional<String>> returnedData) {}
+
+  /** Stores the list, or reads that of another node. This method blocks. */
+  static Agreed agree(
       RestoreSource source,
       StandbyCoordination coordination,
       StandbyCoordination.Decision decision,
@@ -42,8 +51,23 @@ record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter
     var isNeeded =
         isRestore || (!decision.losses().isEmpty() && RestoreCompleteness.excludesOlderTools(cut));
     if (!(source instanceof ArchiveTail) || !isNeeded) {
-      return NONE;
+      return new Agreed(NONE, Optional::empty);
     }
+    var erasures = share(source, coordination, decision, options);
+    return new Agreed(
+        erasures,
+        () ->
+            ReturnedData.describe(
+                isRestore ? visibleAfter(source, cut) : visibleUnlessLost(source, cut), erasures));
+  }
+
+  private static RepeatedErasures share(
+      RestoreSource source,
+      StandbyCoordination coordination,
+      StandbyCoordination.Decision decision,
+      Standby.Options options) {
+    var cut = decision.state().cut();
+    var isRestore = options.end().isPresent();
     var store = coordination.store();
     var name = "standby/erasures-" + decision.cluster().id();
     if (store.size(name).isEmpty()) {
@@ -77,19 +101,26 @@ record RepeatedErasures(List<ErasedEntity> entities, Optional<Long> rewriteAfter
   }
 
   private static RepeatedErasures ofPromotion(RestoreSource source, ArchiveCut cut) {
+    return new RepeatedErasures(entitiesOf(visibleUnlessLost(source, cut)), Optional.empty());
+  }
+
+  private static List<ErasureRecord> visibleUnlessLost(RestoreSource source, ArchiveCut cut) {
+    try {
+      return visibleAfter(source, cut);
+    } catch (BackupException _) {
+      // A failover must work without the archive. The command has warned of erased data.
+      return List.of();
+    }
+  }
+
+  private static List<ErasureRecord> visibleAfter(RestoreSource source, ArchiveCut cut) {
     var records = new ErasureRecords(new Archive(source.store()));
     try {
       records.confirmAllVisible();
     } catch (BackupException _) {
-      // Repeat the erasures that are visible. The command has warned of erased data.
+      // Use the records that are visible. The command has warned of erased data.
     }
-    try {
-      var pending = records.after(cut.offset());
-      return new RepeatedErasures(entitiesOf(pending), Optional.empty());
-    } catch (BackupException _) {
-      // A failover must work without the archive. The command has warned of erased data.
-      return NONE;
-    }
+    return records.after(cut.offset());
   }
 
   private static List<ErasedEntity> entitiesOf(List<ErasureRecord> records) {

@@ -11,7 +11,6 @@ import io.pekkoraft.internal.recovery.archive.ErasureRecord;
 import io.pekkoraft.internal.recovery.archive.ErasureRecords;
 import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -81,21 +80,8 @@ final class RestoreCompleteness {
     return archive.end();
   }
 
-  /** A restore runs no handlers, so it can't tell which rows of a view belong to an entity. */
   private static void requireRepeatable(List<ErasureRecord> erasures, RestoreTarget target) {
-    var parts = new ArrayList<String>();
-    var views = erasures.stream().flatMap(it -> it.views().stream()).distinct().sorted().toList();
-    if (!views.isEmpty()) {
-      parts.add(
-          "Rows of erased entities may return in these views, which you would have to rebuild: "
-              + String.join(", ", views)
-              + ".");
-    }
-    if (erasures.stream().anyMatch(it -> it.entity().isEmpty())) {
-      parts.add(
-          "An erasure named no entity, or its record is damaged, so you would have to repeat the"
-              + " deletions that preceded it.");
-    }
+    var parts = ReturnedData.unrepeatable(erasures);
     RestorePlan.require(
         parts.isEmpty() || target.acceptsErasedData(),
         "Data was erased after the requested time, and the restore can't erase all of it again. "

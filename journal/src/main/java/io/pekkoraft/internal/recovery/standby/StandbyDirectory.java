@@ -64,6 +64,7 @@ import org.jspecify.annotations.Nullable;
  *   unfinished-restore/rehearsal/     temporary files of the JVM warm-up in {@link #rehearse}
  *   unfinished-restore/coordination/  the shared state of a local restore
  *   promoted-by                       lets a later process check whether the promotion is void
+ *   erased-data-returned              see {@link ReturnedData}
  *   restored-with                     the source and options of a restore; see {@link Restored}
  *   restored-from                     the archive, or the id of a local restore; written last
  * </pre>
@@ -492,12 +493,17 @@ final class StandbyDirectory implements AutoCloseable {
    * {@link #adopt} and {@link #publish} move the files into place. {@code data} must be at exactly
    * the archive position that the decision specifies.
    */
-  void prepare(StandbyCoordination.Decision decision, StandbyData data, RepeatedErasures erasures) {
-    data.finish(decision, erasures);
+  void prepare(
+      StandbyCoordination.Decision decision, StandbyData data, RepeatedErasures.Agreed agreed) {
+    data.finish(decision, agreed.erasures());
+    var returned = agreed.returnedData().get();
     var copies =
         note.run().isPresent() ? archive : new DirectoryStore(staged.resolve(note.snapshotsIn()));
     onDisk(() -> {
       writePeers(decision.cluster(), id(), decision.state().snapshots().open(copies));
+      if (returned.isPresent()) {
+        ReturnedData.fileIn(result).write(returned.get());
+      }
       save(note.preparedFor(decision.cluster()));
     });
   }

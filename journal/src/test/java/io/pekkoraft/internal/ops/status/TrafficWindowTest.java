@@ -54,6 +54,7 @@ class TrafficWindowTest {
             Optional.empty(),
             Optional.of(SharedSettings.of(ConfigFactory.defaultReference())),
             List.of(),
+            Optional.empty(),
             Optional.empty());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);

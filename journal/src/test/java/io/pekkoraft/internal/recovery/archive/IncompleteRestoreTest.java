@@ -8,6 +8,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.standby.LocalRestore;
+import io.pekkoraft.internal.recovery.standby.ReturnedData;
 import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
@@ -70,14 +71,47 @@ class IncompleteRestoreTest extends StandbyFixture {
 
   @Test
   @DisplayName("a restore to before an erasure names the views that would get their rows back")
-  void views() {
+  void views() throws IOException {
     record(/* namesEntity= */ true, "balances");
 
     assertThatThrownBy(() -> begin(RestorePoint.at(before)))
         .hasMessageContainingAll("balances", "--even-if-erased", "Nothing was changed");
     assertThat(hasEntity(begin(RestorePoint.newest()))).isFalse();
+    assertThat(returnedData()).isEmpty();
     shape = RestoreTarget::evenIfErased;
     assertThat(hasEntity(begin(RestorePoint.at(before)))).isFalse();
+    assertThat(returnedData()).contains("balances");
+  }
+
+  private String returnedData() throws IOException {
+    return ReturnedData.fileIn(nodes.getLast().path()).read().orElse("");
+  }
+
+  @Test
+  @DisplayName("an erasure that completes too late to be repeated is noted for the new cluster")
+  void duringLastStep() throws IOException {
+    record(/* namesEntity= */ true);
+    var records = new ErasureRecords(archive);
+    var first = records.after(0).getFirst();
+    var restore = begin(RestorePoint.at(before));
+    var other = new ErasedEntity(ErasedEntity.hashOf("other"), first.offset(), 0);
+    // The list on which the nodes agree is stored just before the databases are finished.
+    store.hook =
+        () -> {
+          if (hasAgreed()) {
+            store.hook = () -> {};
+            records.add(new ErasureRecord(Optional.of(other), first.offset(), List.of()));
+          }
+        };
+
+    assertThat(hasEntity(restore)).isFalse();
+    assertThat(returnedData()).contains("repeat its newest ones (1)");
+  }
+
+  private boolean hasAgreed() {
+    var shared = nodes.getLast().path().resolve("unfinished-restore/coordination/standby");
+    var names = shared.toFile().list((_, name) -> name.startsWith("erasures-"));
+    return names != null && names.length > 0;
   }
 
   @Test
