@@ -12,8 +12,6 @@ public enum Implementation {
   AERON("AeronPeer"),
   MICRORAFT("MicroRaftPeer"),
   SOFAJRAFT("SofaJRaftPeer"),
-  JGROUPS_RAFT("JGroupsRaftPeer"),
-  RATIS("RatisPeer"),
   ETCD("EtcdPeer");
 
   private final String peerClass;
