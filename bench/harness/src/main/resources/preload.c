@@ -29,7 +29,8 @@
 
 static volatile struct control {
   int64_t paused_nanos, sync_nanos;
-  _Alignas(64) int64_t syncs, calls; // Apart from the clocks' cache line.
+  _Alignas(64) int64_t syncs; // The counters have a cache line of their own.
+  int64_t calls;
 } unmapped, *control = &unmapped;
 
 #define COUNT(counter) (COUNTS ? __atomic_fetch_add(&control->counter, 1, __ATOMIC_RELAXED) : 0)

@@ -15,6 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
@@ -30,6 +32,8 @@ public final class PeerProcess {
 
   /** How long to wait for the reply to a command after a failover before the next one is sent. */
   private static final Duration COMMIT_LIMIT = Duration.ofMillis(300);
+
+  private static final Duration READ_LIMIT = Duration.ofSeconds(20);
 
   private final RaftPeer peer;
 
@@ -103,8 +107,23 @@ public final class PeerProcess {
   private long open(Workload opened) throws Exception {
     workload = opened;
     requests = peer.open(opened);
-    appliedBefore = requests.applied().call();
+    appliedBefore = applied();
     return appliedBefore;
+  }
+
+  /** Repeats a failed read, because a new leader may refuse reads until it has committed. */
+  private long applied() throws Exception {
+    var deadline = System.nanoTime() + READ_LIMIT.toNanos();
+    while (true) {
+      try {
+        return requests.applied().call();
+      } catch (ExecutionException | CompletionException failure) {
+        if (System.nanoTime() - deadline > 0) {
+          throw failure;
+        }
+        Thread.sleep(1);
+      }
+    }
   }
 
   private Object load(Duration settle, Duration window) throws Exception {
@@ -116,7 +135,7 @@ public final class PeerProcess {
 
   /** Returns the number of commands that have been applied since {@link #open}. */
   private long close() throws Exception {
-    var applied = requests.applied().call() - appliedBefore;
+    var applied = applied() - appliedBefore;
     requests.release().close();
     return applied;
   }
