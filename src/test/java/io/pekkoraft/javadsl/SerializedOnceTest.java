@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("ArrayRecordComponent") // The tests need mutable commands and queries.
 class SerializedOnceTest {
   private static final List<String> CALLS = new CopyOnWriteArrayList<>();
 

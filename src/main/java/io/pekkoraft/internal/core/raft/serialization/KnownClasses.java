@@ -33,6 +33,7 @@ final class KnownClasses {
   private volatile Map<Class<?>, byte[]> headers = Map.of();
   private volatile Reader[] readers = {};
 
+  @SuppressWarnings("ArrayRecordComponent") // Readers are never compared.
   private record Reader(Class<?> type, String manifest, byte[] header, ObjectReader reader) {
     /** Requires a CBOR map after the header, which rules out each compression format. */
     boolean canRead(Bytes payload) {

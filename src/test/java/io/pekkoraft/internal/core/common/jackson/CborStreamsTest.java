@@ -31,6 +31,7 @@ class CborStreamsTest {
   private final ObjectMapper mapper = new ObjectMapper(new CBORFactory());
   private final CborStreams streams = new CborStreams(mapper);
 
+  @SuppressWarnings("ArrayRecordComponent") // Items are compared by their serialized form.
   record Item(String text, byte[] bytes, Map<String, List<Long>> numbers) {}
 
   @JsonSerialize(using = CarelessWriter.class)
