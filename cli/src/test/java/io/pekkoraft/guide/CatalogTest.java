@@ -160,7 +160,9 @@ class CatalogTest {
     start("former", "pekko-raft-persistence");
     var group = startMetadata(isMachineGroup);
     var client = RaftClient.start(group);
-    await(client.propose(Transaction.put("kept", new byte[300_000])));
+    for (var key : List.of("more than", "one chunk", "kept")) {
+      await(client.propose(Transaction.put(key, new byte[100_000])));
+    }
     await(client.propose(Transaction.put(secret, secret.getBytes(UTF_8))));
     await(client.propose(Transaction.delete(secret)));
     var backup = directory.resolve("backup");
@@ -174,7 +176,7 @@ class CatalogTest {
     Backups.restore(backup, RestoreTarget.of(List.of(directory.resolve("restored"))));
     start("restored", "pekko-raft-persistence");
     var kept = await(startMetadata(isMachineGroup).read(new Protocol.Get("kept")));
-    assertThat(kept.orElseThrow().value()).hasSize(300_000);
+    assertThat(kept.orElseThrow().value()).hasSize(100_000);
   }
 
   private RaftGroup startMetadata(boolean isMachineGroup) {

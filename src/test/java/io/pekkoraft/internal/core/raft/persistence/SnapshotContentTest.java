@@ -13,9 +13,12 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.KnownDifferences;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
+import io.pekkoraft.internal.core.raft.rules.apply.PublishedValues;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.StateQuarantine;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.io.ByteArrayInputStream;
@@ -185,6 +188,51 @@ class SnapshotContentTest {
                 .runtime()
                 .differences())
         .isEqualTo(KnownDifferences.NONE);
+  }
+
+  @Test
+  @DisplayName("a backup reads a snapshot without published values and sessions, in any chunks")
+  void forBackup() throws IOException {
+    var value = new PublishedValues(LogIndex.of(3), List.of("key"), SESSIONS, Optional.empty());
+    var runtime = RUNTIME.withFormatVersion(10);
+    var snapshot =
+        contentWith(
+            SESSIONS,
+            runtime.withNotifications(
+                NotificationBuffer.of(LogIndex.ZERO, LogIndex.ZERO, List.of(), List.of(value))));
+    var expected =
+        contentWith(
+            new SessionTable().encode(),
+            runtime.withNotifications(NotificationBuffer.startingAfter(LogIndex.of(3))));
+    var file =
+        new SnapshotStorage.OpenSnapshot() {
+          @Override
+          public Bytes read(long offset, int maxBytes) {
+            var from = (int) Math.min(offset, snapshot.length);
+            return new Bytes(snapshot, from, Math.min(maxBytes, snapshot.length - from));
+          }
+
+          @Override
+          public void close() {}
+        };
+
+    var backup = SnapshotForBackup.of(file, snapshot.length);
+
+    assertThat(backup.length()).isEqualTo(expected.length);
+    for (var chunk = 1; chunk <= expected.length + 1; chunk++) {
+      var read = new ByteArrayOutputStream();
+      for (var offset = 0; offset <= expected.length; offset += chunk) {
+        read.write(backup.read(offset, chunk).toArray());
+      }
+      assertThat(read.toByteArray()).isEqualTo(expected);
+    }
+  }
+
+  private static byte[] contentWith(Bytes sessions, RuntimeState runtime) throws IOException {
+    var out = new ByteArrayOutputStream();
+    SnapshotContent.write(
+        new CapturedState(LogPosition.ORIGIN, "the state", sessions, runtime), FORMAT, out);
+    return out.toByteArray();
   }
 
   @Test
