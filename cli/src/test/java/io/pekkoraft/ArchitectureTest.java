@@ -41,6 +41,7 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.PKIXCertPathChecker;
 import java.time.Duration;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -727,6 +728,9 @@ class ArchitectureTest {
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(LengthFieldBasedFrameDecoder.class)
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotAssignableTo(PKIXCertPathChecker.class)
           .should()
           .haveNameNotMatching("get[A-Z].*")
           .because("an accessor has the name of its value: term(), not getTerm()");

@@ -12,6 +12,7 @@ import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.recovery.standby.ReturnedData;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
@@ -135,14 +136,31 @@ class EraseCommandTest {
       assertThat(secret.filesIn(data)).isEmpty();
       start(systems, "new", "");
       assertThat(ctl("entities").out()).contains(BOB).doesNotContain(ANN);
-      awaitValue(() -> ctl("status").err(), it -> it.contains("brought back erased data"));
+      assertThat(ReturnedData.fileIn(data).read().orElseThrow()).contains("names");
       append(ANN, "Another Ann");
       startView();
       await(RaftStore.get(system).projections().rebuild("names", /* force= */ false));
       awaitValue(() -> ctl("rows names").out(), rows -> rows.contains("Another Ann"));
-      ctl("erase --yes --force").exits(0);
-      awaitValue(() -> ctl("status").err(), it -> !it.contains("brought back erased data"));
-      assertThat(data.resolve("erased-data-returned")).doesNotExist();
+    }
+  }
+
+  @Test
+  @DisplayName("the status shows what a restore has brought back, until an erasure without an id")
+  void returnedData() throws Exception {
+    var note = ReturnedData.fileIn(directory.resolve("data"));
+    try (var systems = new PersistenceSystems(directory, 2)) {
+      start(systems, "data", "");
+      append(ANN, "Ann");
+      PersistenceSystems.stop(system);
+      note.write("Rows of the view names.");
+      start(systems, "data", "");
+
+      ctl("erase " + ANN + " --yes").exits(0);
+      assertThat(ctl("status").err()).contains("brought back erased data. Rows of the view names.");
+
+      ctl("erase").exits(0);
+      assertThat(note.path()).doesNotExist();
+      awaitValue(() -> ctl("status").err(), it -> !it.contains("brought back"));
     }
   }
 }
