@@ -16,7 +16,9 @@
     <!-- One module for each system, so that their dependencies do not meet. -->
     <module>plain-group</module>
     <module>sofajraft</module>
+    <module>jgroups-raft</module>
     <module>microraft</module>
+    <module>ratis</module>
     <module>etcd</module>
     <module>aeron</module>
     <!-- The benchmarks of the journal, and the programs that set up their own groups. -->
@@ -35,7 +37,9 @@
     <pcollections.version>6.0.0</pcollections.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <sofajraft.version>1.4.1</sofajraft.version>
+    <jgroups-raft.version>1.1.6.Final</jgroups-raft.version>
     <microraft.version>0.9</microraft.version>
+    <ratis.version>3.3.0</ratis.version>
     <aeron.version>1.51.0</aeron.version>
     <jetcd.version>0.8.7</jetcd.version>
 

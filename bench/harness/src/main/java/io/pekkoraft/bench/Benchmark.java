@@ -75,7 +75,7 @@ final class Benchmark implements Callable<Integer> {
       paramLabel = "SYSTEM",
       description = {
         "NAME[@LIBRARY] [JVM-OPTION ...]; the first is compared with the others.",
-        "Names: pekko-raft, aeron, microraft, sofajraft, etcd",
+        "Names: pekko-raft, aeron, microraft, sofajraft, jgroups-raft, ratis, etcd",
         "LIBRARY: a jar or a directory of classes that replaces the installed pekko-raft"
       })
   private List<String> systems;

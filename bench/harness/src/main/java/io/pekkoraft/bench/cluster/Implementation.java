@@ -12,6 +12,8 @@ public enum Implementation {
   AERON("AeronPeer"),
   MICRORAFT("MicroRaftPeer"),
   SOFAJRAFT("SofaJRaftPeer"),
+  JGROUPS_RAFT("JGroupsRaftPeer"),
+  RATIS("RatisPeer"),
   ETCD("EtcdPeer");
 
   private final String peerClass;
