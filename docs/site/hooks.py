@@ -12,7 +12,7 @@ from mkdocs.structure.files import File, InclusionLevel
 ROOT = Path(__file__).resolve().parents[2]
 JAVADOC = ROOT / "target/reports/apidocs"
 CONSOLE = ROOT / "cluster/src/main/resources/io/pekkoraft/internal/node/http/console"
-PAGES = ["*.md", "*/README.md", "bench/history/README.md", "docs/**/*.md"]
+PAGES = ["*.md", "*/README.md", "docs/**/*.md"]
 PICTURES = ["docs/**/*.png", "docs/**/*.svg"]
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`\n]*`|\]\((?P<path>[^):#\s]+)(?=[)#])", re.DOTALL)
 
