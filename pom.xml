@@ -328,7 +328,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Pfull,short verify runs the short form of the full tier, as CI does. docs/evidence.md says what it leaves out. -->
+      <!-- mvn -Pfull,short verify runs the short form of the full tier, as CI does. docs/internals/evidence.md says what it leaves out. -->
       <id>short</id>
       <properties>
         <tests.short>true</tests.short>

@@ -13,7 +13,7 @@ public final class UserPages {
 
   /** Returns the paths of all these pages, relative to the root of the repository. */
   public static List<Path> all() throws IOException {
-    var pages = new ArrayList<>(List.of(Path.of("docs/demos.md")));
+    var pages = new ArrayList<>(List.of(Path.of("docs/demos.md"), Path.of("docs/guarantees.md")));
     for (var section : List.of("raft", "journal", "operations", "reference")) {
       try (var files = Files.list(Path.of("docs", section))) {
         pages.addAll(files.filter(it -> it.toString().endsWith(".md")).sorted().toList());

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Limits the rate of each kind of message in an idle cluster of three simulated nodes, so that new
  * periodic work cannot be added unnoticed. If you change a limit, also update {@code
- * docs/internals/idle.md}.
+ * docs/internals/architecture.md}.
  */
 @Tag("simulated")
 @FullTier

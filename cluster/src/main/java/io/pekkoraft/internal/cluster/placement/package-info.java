@@ -6,6 +6,6 @@
  *
  * <p>{@code LocalPlacement} runs all replicas in one actor system. {@code ClusterPlacement}
  * distributes them over the nodes of a Pekko Cluster, as TiKV's placement driver does. See
- * docs/internals/placement.md.
+ * docs/internals/architecture.md.
  */
 package io.pekkoraft.internal.cluster.placement;

@@ -1,7 +1,7 @@
 /**
  * Takes full backups of a running cluster, and restores them as a new cluster. The archive (the
  * continuous backup) also contains full backups, and uses this package to take and restore them.
- * The design is explained in docs/internals/decisions/recovery.md.
+ * The design is explained in docs/internals/decisions.md.
  *
  * <p>Start with {@code BackupDirectory}, which describes what is stored. When a backup is taken,
  * {@code ConsistentCut} determines the state of all event groups (the Raft groups that store the

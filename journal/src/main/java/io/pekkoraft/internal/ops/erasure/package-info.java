@@ -4,6 +4,6 @@
  *
  * <p>{@code NodeErasure} is the entry point on each node. {@code ErasureJob} decides when to erase,
  * {@code ErasurePass} rewrites the files, and {@code ClusterErasure} forwards a request to all
- * nodes. The design is described in docs/internals/decisions/event-store.md.
+ * nodes. The design is described in docs/internals/decisions.md.
  */
 package io.pekkoraft.internal.ops.erasure;

@@ -3,7 +3,7 @@
  * <em>archiver</em>, uploads full <em>base backups</em>, and <em>archive segments</em> with the new
  * writes. By default, it uploads a base backup at least once a week, and a segment every 5 seconds.
  * A restore loads a base backup and then applies the subsequent segments up to the chosen time.
- * docs/internals/decisions/recovery.md has a worked example and explains the design decisions.
+ * docs/internals/decisions.md explains the design decisions.
  *
  * <p>The event store consists of one or more Raft groups, called <em>event groups</em>. Each group
  * commits its writes in numbered <em>batches</em>, and each write has an <em>offset</em>, which is

@@ -10,6 +10,6 @@
  * layout of that cluster. An ordinary restore is a standby whose end position is fixed from the
  * start, and {@code LocalRestore} runs such a standby for each of its directories in one process.
  *
- * <p>docs/internals/decisions/recovery.md explains the design.
+ * <p>docs/internals/decisions.md explains the design.
  */
 package io.pekkoraft.internal.recovery.standby;

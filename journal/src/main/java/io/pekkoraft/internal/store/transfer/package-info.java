@@ -5,6 +5,6 @@
  * writes that the source has applied after that checkpoint.
  *
  * <p>The receiver pulls the data, so a single {@code Throttle} on the receiving node limits the
- * load on both nodes. The design is described in docs/internals/decisions/event-store.md.
+ * load on both nodes. The design is described in docs/internals/decisions.md.
  */
 package io.pekkoraft.internal.store.transfer;

@@ -4,6 +4,6 @@
  * be trusted. {@code LogicalClock} is a Lamport clock that orders writes instead of dating them.
  *
  * <p>The Raft algorithm itself uses neither clock. The package performs no I/O.
- * docs/internals/decisions/cluster.md gives the reasons for the design.
+ * docs/internals/decisions.md gives the reasons for the design.
  */
 package io.pekkoraft.internal.core.common.clock;

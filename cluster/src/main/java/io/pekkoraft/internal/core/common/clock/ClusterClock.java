@@ -57,7 +57,7 @@ import org.apache.pekko.actor.typed.Extension;
  * </pre>
  *
  * <p>If all nodes start together with the same wrong time, both checks pass, and the wrong time is
- * trusted. docs/internals/decisions/cluster.md lists such limitations.
+ * trusted. docs/guarantees.md lists such limitations.
  *
  * <p>To compare clocks that were read at different moments, the code represents each clock by its
  * <em>origin</em>: its time minus this node's monotonic clock. The origin stays constant while a
