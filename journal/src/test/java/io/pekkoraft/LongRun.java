@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * Marks a long test that runs in the full tier (see {@link FullTier}), but not with {@code
- * -Pfull,short}, the profile that CI uses. {@code docs/internals/evidence.md} names the shorter test that CI
- * runs instead.
+ * -Pfull,short}, the profile that CI uses. {@code docs/internals/evidence.md} names the shorter
+ * test that CI runs instead.
  */
 @FullTier
 @Tag("long")

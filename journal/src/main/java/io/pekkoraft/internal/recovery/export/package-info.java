@@ -3,7 +3,7 @@
  * imported again. An export is written from a consistent cut, which is the state of the whole store
  * at one instant. {@code ExportLine} defines the lines, and {@code Exporter} produces them.
  *
- * <p>docs/journal/export.md specifies the format, and docs/internals/decisions.md
- * describes the design.
+ * <p>docs/journal/export.md specifies the format, and docs/internals/decisions.md describes the
+ * design.
  */
 package io.pekkoraft.internal.recovery.export;

@@ -8,7 +8,6 @@
  *
  * <p>The package runs no application code. Each query has a {@link FeedReader}, and these readers
  * run as tasks of a single {@link ReaderHost}. A test can therefore run the package
- * deterministically, on one thread and with a virtual clock. See
- * docs/internals/decisions.md.
+ * deterministically, on one thread and with a virtual clock. See docs/internals/decisions.md.
  */
 package io.pekkoraft.internal.store.reader;

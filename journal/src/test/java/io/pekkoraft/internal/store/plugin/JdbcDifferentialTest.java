@@ -43,8 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the same operations against the replicated plugins and against pekko-persistence-jdbc on
- * PostgreSQL, and compares the results. docs/guarantees.md lists the known differences. For
- * a longer run with another seed, use {@code -Ddifferential.steps=5000 -Dsim.seed=2}.
+ * PostgreSQL, and compares the results. docs/guarantees.md lists the known differences. For a
+ * longer run with another seed, use {@code -Ddifferential.steps=5000 -Dsim.seed=2}.
  */
 @FullTier
 class JdbcDifferentialTest {
