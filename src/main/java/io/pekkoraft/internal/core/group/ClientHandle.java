@@ -4,13 +4,17 @@ import io.pekkoraft.Command;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.core.common.pekko.TraceContext;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.client.ClientEvent.Calls;
 import io.pekkoraft.internal.core.group.client.ClientEvent.TimedPropose;
 import io.pekkoraft.internal.core.group.client.ClientEvent.TimedRead;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
@@ -27,6 +31,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -56,6 +62,7 @@ public final class ClientHandle {
   private final Supplier<Duration> startTimeLeft;
   private final Runnable disconnect;
   private final ActorRef<Object> actor;
+  private final MessageBatcher<Object> calls;
   private final LocalAsk asks;
   private final Executor callbacks;
   private final SubscriptionRegistry subscriptions;
@@ -69,6 +76,9 @@ public final class ClientHandle {
 
   /** The latest deadline of a request with a timeout of its own, for which closing must wait. */
   private final AtomicLong lastDeadline;
+
+  /** True if the last known leader runs in this actor system. This is only a hint. */
+  private volatile boolean isLeaderLocal;
 
   /**
    * Starts a client.
@@ -95,16 +105,25 @@ public final class ClientHandle {
     this.actor =
         system
             .systemActorOf(
-                actor(peers, settings, startTimeLeft),
+                actor(peers, settings, startTimeLeft, leader -> isLeaderLocal = peers.isLocal(leader)),
                 "raft-client-" + peers.group() + "-" + ACTOR_COUNTER.incrementAndGet(),
                 RaftDispatchers.PEERS)
             .unsafeUpcast();
+    this.calls = new MessageBatcher<>(batch -> actor.tell(new Calls(batch)));
     this.startDeadline = asks.nanoTime() + startTimeLeft.get().toNanos();
     this.lastDeadline = new AtomicLong(asks.nanoTime());
   }
 
   public static Behavior<RaftClientRequest> actor(
       GroupTransport peers, PeerSettings settings, Supplier<Duration> startTimeLeft) {
+    return actor(peers, settings, startTimeLeft, _ -> {});
+  }
+
+  private static Behavior<RaftClientRequest> actor(
+      GroupTransport peers,
+      PeerSettings settings,
+      Supplier<Duration> startTimeLeft,
+      Consumer<PeerId> onLeader) {
     return Behaviors.setup(_ ->
         RaftClientActor.create(
             new ClientSetup(
@@ -114,7 +133,8 @@ public final class ClientHandle {
                 peers.forActor(),
                 LocalAsk.in(peers.system())::nanoTime,
                 new SplittableRandom(ThreadLocalRandom.current().nextLong())),
-            startTimeLeft.get()));
+            startTimeLeft.get(),
+            onLeader));
   }
 
   public Behavior<RaftClientRequest> newActor() {
@@ -126,10 +146,12 @@ public final class ClientHandle {
   }
 
   public <R> CompletionStage<R> propose(Command<R> command, Optional<Duration> timeout) {
-    return withinLimit(() ->
-        timeout.isPresent() && subscriptions.holdsCommands(peers.group())
-            ? proposeWhenOpen(command, timeout.get())
-            : subscriptions.whenOpen(peers.group(), () -> sendCommand(command, timeout)));
+    return withinLimit(() -> {
+      var serialized = peers.serialize(command, isLeaderLocal);
+      return timeout.isPresent() && subscriptions.holdsCommands(peers.group())
+          ? proposeWhenOpen(serialized, timeout.get())
+          : subscriptions.whenOpen(peers.group(), () -> sendCommand(serialized, timeout));
+    });
   }
 
   /** Counts the wait for earlier subscriptions against the command's own timeout. */
@@ -206,17 +228,18 @@ public final class ClientHandle {
       lastDeadline.accumulateAndGet(deadline.nanos(), (a, b) -> a - b < 0 ? b : a);
     }
     var result = new CompletableFuture<A>();
-    var _ =
-        LocalAsk.<Object, StatusReply<R>>ask(system, actor, request, deadline.timeout(), callbacks)
-            .whenComplete((reply, failure) -> {
-              limit.release();
-              if (reply != null && reply.isSuccess()) {
-                result.complete(answer.apply(reply.getValue()));
-              } else {
-                result.completeExceptionally(
-                    reply != null ? reply.getError() : noReply(failure, deadline.timeout()));
-              }
-            });
+    BiConsumer<@Nullable StatusReply<R>, Throwable> onReply =
+        (reply, failure) -> {
+          limit.release();
+          if (reply != null && reply.isSuccess()) {
+            result.complete(answer.apply(reply.getValue()));
+          } else {
+            result.completeExceptionally(
+                reply != null ? reply.getError() : noReply(failure, deadline.timeout()));
+          }
+        };
+    asks.<Object, StatusReply<R>>ask(
+        actor, calls::tell, request, deadline, callbacks, TraceContext.wrap(onReply));
     return result;
   }
 
@@ -272,7 +295,15 @@ public final class ClientHandle {
   private CompletionStage<Done> closeActor() {
     var forRequests = withMargin(configuredTimeout()).plus(timeUntil(lastDeadline.get()));
     var forSession = withMargin(settings.client().timeout());
-    return LocalAsk.<Object, Done>ask(
-        system, actor, RaftClientRequest.Close::new, forRequests.plus(forSession));
+    var stopped = new CompletableFuture<Done>();
+    // Use the batcher, because a message that is sent directly could overtake the last requests.
+    asks.<Object, Done>ask(
+        actor,
+        calls::tell,
+        RaftClientRequest.Close::new,
+        asks.deadlineAfter(forRequests.plus(forSession)),
+        callbacks,
+        TraceContext.wrap(LocalAsk.completing(stopped)));
+    return stopped;
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.group;
 
+import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -76,6 +77,11 @@ public record GroupPeers(
   @Override
   public PeerTransport forActor() {
     return new GroupPeers(system, group, named, whyClosed, true);
+  }
+
+  @Override
+  public <R> Command<R> serialize(Command<R> command, boolean isLeaderLocal) {
+    return PeerRegistry.get(system).codec().serialize(command, isLeaderLocal);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.group;
 
+import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
 import java.util.List;
@@ -20,4 +21,11 @@ public interface GroupTransport extends PeerTransport {
    * Returns a variant whose replies do not wait for the dispatcher of the application's callbacks.
    */
   PeerTransport forActor();
+
+  /**
+   * Serializes a command on the calling thread, once for all attempts to send it.
+   *
+   * @param isLeaderLocal whether the leader probably runs in this actor system
+   */
+  <R> Command<R> serialize(Command<R> command, boolean isLeaderLocal);
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.group;
 
+import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
@@ -77,6 +78,11 @@ public final class OutsidePeers implements GroupTransport {
         request.apply(system.ignoreRef()),
         timeout,
         reply -> onReply.accept((StatusReply<A>) reply));
+  }
+
+  @Override
+  public <R> Command<R> serialize(Command<R> command, boolean isLeaderLocal) {
+    return requests.serialize(command);
   }
 
   @Override

@@ -329,7 +329,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
       Deadline deadline,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var local = peers.get(new PeerKey(group, peer));
+    var key = new PeerKey(group, peer);
+    var local = peers.get(key);
     if (local != null && local.acceptsRequests()) {
       var exchange = new LocalExchange(codec(), maxValueBytes);
       ask.<ClientMessage, R>ask(
@@ -341,24 +342,19 @@ public final class PeerRegistry implements Extension, LocalPeers {
           (reply, failure) -> callback.accept(exchange.copyOfReply(reply), failure));
       return true;
     }
-    var timeout = deadline.timeout();
     var address = reachableNodeOf(group, peer);
-    address.ifPresent(remote ->
-        PeerRegistry.<R>castReply(
-                node()
-                    .orElseThrow()
-                    .ask(remote, group, peer, message.apply(system.ignoreRef()), timeout))
-            .whenComplete(ask.expect(timeout, executor, callback)));
-    return address.isPresent();
+    if (address.isEmpty()) {
+      return false;
+    }
+    var request = message.apply(system.ignoreRef());
+    var timeout = deadline.timeout();
+    connectedNode.ask(
+        address.get(), key, request, timeout, ask.expect(timeout, executor, untyped(callback)));
+    return true;
   }
 
-  /**
-   * Sends a request that has arrived over the network to a local peer.
-   *
-   * @param callback called once, on the thread that replies or that detects the timeout
-   * @return false if the peer does not run here or is about to be stopped
-   */
-  boolean askLocal(
+  @Override
+  public boolean askLocal(
       PeerKey peer,
       Function<ActorRef<Object>, ClientMessage> message,
       Duration timeout,
@@ -373,8 +369,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   // The cast is safe because a peer answers a request with the request's reply type.
   @SuppressWarnings("unchecked")
-  private static <R> CompletableFuture<R> castReply(CompletableFuture<Object> reply) {
-    return (CompletableFuture<R>) reply;
+  private static BiConsumer<@Nullable Object, @Nullable Throwable> untyped(
+      BiConsumer<?, @Nullable Throwable> callback) {
+    return (BiConsumer<@Nullable Object, @Nullable Throwable>) callback;
   }
 
   @Override
@@ -445,10 +442,21 @@ public final class PeerRegistry implements Extension, LocalPeers {
       PeerId to,
       Function<ActorRef<Object>, ClientMessage> message,
       Duration timeout) {
-    return find(group, to)
-        .map(peer ->
-            LocalAsk.<RaftMessage, Object>ask(
-                system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
+    var reply = new CompletableFuture<Object>();
+    var complete = LocalAsk.completing(reply);
+    return askLocal(
+            new PeerKey(group, to),
+            message,
+            timeout,
+            (result, failure) -> {
+              if (failure == null) {
+                RaftDispatchers.peers(system).execute(() -> complete.accept(result, null));
+              } else {
+                complete.accept(null, failure); // The dispatcher may have stopped.
+              }
+            })
+        ? Optional.of(reply)
+        : Optional.empty();
   }
 
   /**

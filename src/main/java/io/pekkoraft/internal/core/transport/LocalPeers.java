@@ -7,8 +7,10 @@ import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transport's view of the Raft peers that run on this node. The transport uses this interface
@@ -71,4 +73,20 @@ public interface LocalPeers {
    */
   Optional<CompletionStage<Object>> askHere(
       String group, PeerId to, Function<ActorRef<Object>, ClientMessage> message, Duration timeout);
+
+  /**
+   * Like {@link #askHere}, but without a future or a change of thread.
+   *
+   * @param callback called once, on the thread that replies or that detects the timeout
+   * @return false if the peer does not run on this node or is about to be stopped
+   */
+  default boolean askLocal(
+      PeerKey peer,
+      Function<ActorRef<Object>, ClientMessage> message,
+      Duration timeout,
+      BiConsumer<@Nullable Object, @Nullable Throwable> callback) {
+    var reply = askHere(peer.group(), peer.peer(), message, timeout);
+    reply.ifPresent(stage -> stage.whenComplete(callback));
+    return reply.isPresent();
+  }
 }

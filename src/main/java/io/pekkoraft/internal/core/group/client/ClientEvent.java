@@ -4,6 +4,7 @@ import io.pekkoraft.IndexedResult;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.core.common.util.MessageBatcher.Batch;
 import io.pekkoraft.protocol.RaftClientRequest;
 import java.time.Duration;
 import java.util.Optional;
@@ -23,6 +24,15 @@ public sealed interface ClientEvent {
    */
   record PeerReply(long request, int attempt, PeerId from, StatusReply<?> reply)
       implements ClientEvent {}
+
+  /** The replies that have arrived while the actor was busy. */
+  record Replies(Batch<PeerReply> batch) implements ClientEvent {}
+
+  /**
+   * The calls of {@code RaftClient} that have arrived while the actor was busy: each is a {@link
+   * TimedPropose}, a {@link TimedRead} or a {@link RaftClientRequest.Close}.
+   */
+  record Calls(Batch<Object> batch) implements ClientEvent {}
 
   /** A command that may have a timeout of its own. */
   record TimedPropose(RaftClientRequest.Propose<?> request, Optional<Duration> timeout)

@@ -45,6 +45,11 @@ final class ClientSession {
     return current;
   }
 
+  /** Returns the number of pending requests that open the session or keep it alive. */
+  int pendingCount() {
+    return (opening.isPresent() ? 1 : 0) + (keepAliveInFlight ? 1 : 0);
+  }
+
   /**
    * Asks the group to open a session, unless such a request is already pending.
    *

@@ -1,9 +1,14 @@
 package io.pekkoraft.internal.core.group.client;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.MessageBatcher;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.client.ClientEvent.Calls;
 import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
+import io.pekkoraft.internal.core.group.client.ClientEvent.Replies;
 import io.pekkoraft.internal.core.group.client.ClientEvent.TimedPropose;
 import io.pekkoraft.internal.core.group.client.ClientEvent.TimedRead;
 import io.pekkoraft.internal.core.group.client.ClientEvent.TimerKey;
@@ -15,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -46,6 +52,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   private final ClientReads reads;
   private final ClientCommands commands;
   private final List<ActorRef<Done>> closeWaiters = new ArrayList<>();
+  private final Consumer<PeerId> onLeader;
+  private Optional<PeerId> reportedLeader = Optional.empty();
   private boolean isSessionClosing;
 
   /**
@@ -59,14 +67,18 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
       ActorContext<Object> context,
       TimerScheduler<Object> timers,
       ClientSetup setup,
-      Duration startTime) {
+      Duration startTime,
+      Consumer<PeerId> onLeader) {
     super(context);
+    this.onLeader = onLeader;
     this.timers = timers;
     this.setup = setup;
     this.startDeadline = now() + startTime.toNanos();
     this.settings = setup.settings().client();
     this.maxPending = setup.settings().limits().clientMaxPending();
-    this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::ensureTickTimer);
+    var self = context.getSelf();
+    var replies = new MessageBatcher<PeerReply>(batch -> self.tell(new Replies(batch)));
+    this.requests = new RequestRetrier(setup, replies::tell, this::ensureTickTimer);
     this.session = new ClientSession(setup, requests);
     this.reads = new ClientReads(requests);
     this.commands = new ClientCommands(setup, requests, session, reads);
@@ -80,8 +92,14 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
    *     addition to their own timeouts
    */
   public static Behavior<RaftClientRequest> create(ClientSetup setup, Duration startTime) {
+    return create(setup, startTime, _ -> {});
+  }
+
+  /** Creates the behavior of a client that passes each leader that it finds to {@code onLeader}. */
+  public static Behavior<RaftClientRequest> create(
+      ClientSetup setup, Duration startTime, Consumer<PeerId> onLeader) {
     return Behaviors.<Object>setup(context ->
-            Behaviors.withTimers(timers -> new RaftClientActor(context, timers, setup, startTime)))
+            Behaviors.withTimers(timers -> new RaftClientActor(context, timers, setup, startTime, onLeader)))
         .narrow();
   }
 
@@ -95,9 +113,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   @Override
   public Receive<Object> createReceive() {
     return newReceiveBuilder()
-        .onMessage(PeerReply.class, this::onReply)
-        .onMessage(TimedPropose.class, timed -> onPropose(timed.request(), timed.timeout()))
-        .onMessage(TimedRead.class, this::onTimedRead)
+        .onMessage(Replies.class, this::onReplies)
+        .onMessage(Calls.class, this::onCalls)
         .onMessage(Propose.class, request -> onPropose(request, Optional.empty()))
         .onMessage(Read.class, this::onRead)
         .onMessageEquals(TimerKey.TICK, this::onTick)
@@ -108,6 +125,19 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   // Requests from the client's callers.
+
+  private Behavior<Object> onCalls(Calls calls) {
+    for (var call : calls.batch().take()) {
+      if (call instanceof TimedPropose timed) {
+        onPropose(timed.request(), timed.timeout());
+      } else if (call instanceof TimedRead<?> timed) {
+        onTimedRead(timed);
+      } else {
+        closeWaiters.add(((Close) call).replyTo());
+      }
+    }
+    return closeWhenIdle();
+  }
 
   private Behavior<Object> onPropose(Propose<?> request, Optional<Duration> timeout) {
     if (admit(request.replyTo())) {
@@ -123,12 +153,11 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return Behaviors.same();
   }
 
-  private Behavior<Object> onTimedRead(TimedRead<?> request) {
+  private void onTimedRead(TimedRead<?> request) {
     if (admit(request.replyTo())) {
       var timeout = request.timeout();
       reads.read(request, timeout.orElse(settings.timeout()), deadline(timeout));
     }
-    return Behaviors.same();
   }
 
   /**
@@ -140,7 +169,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
       replyTo.tell(StatusReply.error(clientClosedError(setup.group())));
       return false;
     }
-    if (pendingCount() >= maxPending) {
+    if (pendingCount() - session.pendingCount() >= maxPending) {
       replyTo.tell(
           StatusReply.error(
               new Overloaded(
@@ -182,9 +211,16 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   // Replies from peers, and timers.
 
-  private Behavior<Object> onReply(PeerReply peerReply) {
-    requests.answered(peerReply);
+  private Behavior<Object> onReplies(Replies replies) {
+    RaftDispatchers.withCallbacksTogether(() -> {
+      replies.batch().take().forEach(requests::answered);
+      return true;
+    });
     commands.sendDue();
+    if (!requests.leader().equals(reportedLeader)) {
+      reportedLeader = requests.leader();
+      reportedLeader.ifPresent(onLeader);
+    }
     return closeWhenIdle();
   }
 

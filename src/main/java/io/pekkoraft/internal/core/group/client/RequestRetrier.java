@@ -15,10 +15,10 @@ import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Target;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -43,7 +43,10 @@ public final class RequestRetrier {
   private final LeaderCache leaderCache;
   private final LeaderHints hints;
   private final ReadRotation readRotation;
-  private final SortedMap<Long, PendingRequest<?>> pending = new TreeMap<>();
+
+  /** The requests by their numbers, in ascending order. */
+  private final Map<Long, PendingRequest<?>> pending = new LinkedHashMap<>();
+
   private List<PeerId> peers;
 
   /**

@@ -123,6 +123,27 @@ public final class PekkoCommandCodec implements CommandCodec {
     }
   }
 
+  /**
+   * Prepares a command from another process for the local leader. The received bytes enter the log
+   * only if this node writes the same bytes. A sender with a newer class may have added a field
+   * that this node ignores, and a replay after an upgrade would then apply a different command.
+   *
+   * @param command what {@link #decodeRequest} has returned for {@code received}
+   */
+  public <R> Command<R> serializeReceived(Command<R> command, Bytes received) {
+    try {
+      if (isKnownAsLossless(command)) {
+        var own = encode(command);
+        if (own.equals(received)) { // Then the command is its own read-back.
+          return new SerializedCommand<>(command.getClass(), new Encoded(own, command));
+        }
+      }
+    } catch (ApplicationFailure reportedLater) {
+      return command;
+    }
+    return serialize(command, /* isForLocalPeer= */ true);
+  }
+
   @Override
   public @Nullable Object readBack(Bytes payload) {
     var isOwnType =
@@ -278,9 +299,11 @@ public final class PekkoCommandCodec implements CommandCodec {
    * value that behaves in the same way.
    */
   public boolean isSameAsItsCopy(Object value) {
-    return known.hasRoundTripped(value.getClass())
-        && valueSerializer.losslessTypes().isKept(value)
-        && SmallValues.isSmallAndImmutable(value);
+    return isKnownAsLossless(value) && SmallValues.isSmallAndImmutable(value);
+  }
+
+  private boolean isKnownAsLossless(Object value) {
+    return known.hasRoundTripped(value.getClass()) && valueSerializer.losslessTypes().isKept(value);
   }
 
   /**

@@ -34,6 +34,7 @@ import io.pekkoraft.internal.core.transport.relay.RelayingTransport;
 import io.pekkoraft.internal.core.transport.request.ClientMessageFormat;
 import io.pekkoraft.internal.core.transport.request.InboundRequests;
 import io.pekkoraft.internal.core.transport.request.NodeService;
+import io.pekkoraft.internal.core.transport.request.OutboundLists;
 import io.pekkoraft.internal.core.transport.request.OutboundRequests;
 import io.pekkoraft.internal.core.transport.tcp.TcpSettings;
 import io.pekkoraft.internal.core.transport.tcp.TcpTransport;
@@ -46,6 +47,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.Done;
@@ -113,6 +115,7 @@ public final class RaftNode implements Extension {
   private final PeerAddresses peerAddresses = new PeerAddresses();
   private final NodeFailureDetector nodeFailureDetector;
   private final OutboundRequests outboundRequests;
+  private final OutboundLists outboundLists;
   private final InboundRequests inboundRequests;
   private final DropCounters dropCounters = new DropCounters();
   private final InboundMessageHandler inboundMessageHandler;
@@ -144,9 +147,12 @@ public final class RaftNode implements Extension {
             nodeTransport, peerAddresses, settings, LocalAsk.in(system)::nanoTime);
     this.outboundRequests =
         new OutboundRequests(this::scheduleOnce, nodeTransport, format, settings.maxPending());
+    this.outboundLists =
+        new OutboundLists(
+            outboundRequests, nodeTransport, format, () -> localPeers, dropCounters, dispatcher);
     this.inboundRequests =
         new InboundRequests(
-            this::scheduleOnce, nodeTransport, format, settings.maxPending(), dropCounters);
+            this::scheduleOnce, dispatcher, nodeTransport, format, settings.maxPending(), dropCounters);
     this.inboundMessageHandler =
         new InboundMessageHandler(
             peerAddresses,
@@ -562,6 +568,23 @@ public final class RaftNode implements Extension {
     var groupId = isForAnyGroup ? GroupId.NONE : localPeers.groupIdOf(group);
     var deletedId = isForAnyGroup ? GroupId.NONE : localPeers.deletedGroupIdOf(group);
     return outboundRequests.ask(node, new PeerKey(group, to), groupId, deletedId, request, timeout);
+  }
+
+  /**
+   * Like {@link #ask(Address, String, PeerId, ClientMessage, Duration)}, but sends a command or a
+   * read together with the others that are waiting for the same peer.
+   *
+   * @param callback must not block. It may learn of a timeout later than {@code timeout}
+   */
+  public void ask(
+      Address node,
+      PeerKey to,
+      ClientMessage request,
+      Duration timeout,
+      BiConsumer<@Nullable Object, @Nullable Throwable> callback) {
+    if (!outboundLists.offer(node, to, request, timeout, callback)) {
+      ask(node, to.group(), to.peer(), request, timeout).whenComplete(callback);
+    }
   }
 
   /** Offers a service to other nodes, under the given name. */

@@ -7,8 +7,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.transport.request.RequestFields;
 import io.pekkoraft.protocol.SerialNumber;
-import io.pekkoraft.protocol.SessionId;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -72,44 +72,13 @@ final class ClientFrames {
   }
 
   static ByteBuffer propose(Header header, SerialNumber number, Bytes command) {
-    return finish(
-        begin(PROPOSE, header, 3 * Long.BYTES + command.size())
-            .putLong(number.session().value())
-            .putLong(number.sequence())
-            .putLong(number.lowestUnanswered()),
-        command);
-  }
-
-  static SerialNumber readSerialNumber(ByteBuffer in) {
-    return new SerialNumber(SessionId.of(in.getLong()), in.getLong(), in.getLong());
+    var frame = begin(PROPOSE, header, RequestFields.SERIAL_NUMBER_BYTES + command.size());
+    return finish(RequestFields.put(frame, number), command);
   }
 
   static ByteBuffer read(Header header, ReadConsistency consistency, Bytes query) {
-    var frame = begin(READ, header, 1 + Long.BYTES + query.size());
-    return finish(
-        switch (consistency) {
-          case ReadConsistency.Linearizable _ -> frame.put((byte) 0).putLong(0);
-          case ReadConsistency.Lease _ -> frame.put((byte) 1).putLong(0);
-          case ReadConsistency.Follower _ -> frame.put((byte) 2).putLong(0);
-          case ReadConsistency.Stale(var age) -> frame.put((byte) 3).putLong(age.toNanos());
-          case ReadConsistency.AtLeast(var index) -> frame.put((byte) 4).putLong(index.value());
-          case ReadConsistency.Session _ -> frame.put((byte) 5).putLong(0);
-        },
-        query);
-  }
-
-  static ReadConsistency readConsistency(ByteBuffer in) {
-    var kind = in.get();
-    var value = in.getLong();
-    return switch (kind) {
-      case 0 -> ReadConsistency.linearizable();
-      case 1 -> ReadConsistency.lease();
-      case 2 -> ReadConsistency.follower();
-      case 3 -> ReadConsistency.stale(Duration.ofNanos(value));
-      case 4 -> ReadConsistency.atLeast(LogIndex.of(value));
-      case 5 -> ReadConsistency.session();
-      default -> throw new IllegalArgumentException("Unknown consistency " + kind + ".");
-    };
+    var frame = begin(READ, header, RequestFields.CONSISTENCY_BYTES + query.size());
+    return finish(RequestFields.put(frame, consistency), query);
   }
 
   static ByteBuffer control(Header header, Bytes request) {

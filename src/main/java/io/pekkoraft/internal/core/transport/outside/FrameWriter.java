@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.transport.outside;
 
+import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -16,12 +16,13 @@ final class FrameWriter {
   private final Wire wire;
   private final AtomicInteger unwrittenChunks = new AtomicInteger();
   private final AtomicInteger ticksWithoutProgress = new AtomicInteger();
-  private List<Frame> waiting = new ArrayList<>();
+  private final MessageBatcher<Frame> waiting;
 
   private record Frame(ByteBuffer bytes, ByteBudget.Share memory) {}
 
   FrameWriter(Wire wire) {
     this.wire = wire;
+    this.waiting = new MessageBatcher<>(batch -> wire.execute(() -> flush(batch.take())));
   }
 
   /**
@@ -33,25 +34,11 @@ final class FrameWriter {
     if (!memory.tryAcquire(frame.capacity())) {
       return false;
     }
-    if (add(new Frame(frame, memory))) {
-      wire.execute(this::flush);
-    }
+    waiting.tell(new Frame(frame, memory));
     return true;
   }
 
-  private synchronized boolean add(Frame frame) {
-    waiting.add(frame);
-    return waiting.size() == 1;
-  }
-
-  private synchronized List<Frame> take() {
-    var batch = waiting;
-    waiting = new ArrayList<>();
-    return batch;
-  }
-
-  private void flush() {
-    var batch = take();
+  private void flush(List<Frame> batch) {
     var left = 0L;
     for (var frame : batch) {
       left += frame.bytes().remaining();

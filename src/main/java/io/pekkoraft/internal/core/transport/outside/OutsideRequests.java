@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.transport.outside;
 
+import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
@@ -9,6 +10,7 @@ import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.jackson.ActorRefSearch;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.transport.outside.ClientFrames.Header;
 import io.pekkoraft.internal.core.transport.request.ControlMessageFormat;
 import io.pekkoraft.protocol.ClientMessage;
@@ -28,13 +30,22 @@ import org.apache.pekko.serialization.Serialization;
 public final class OutsideRequests {
   private final GroupConnections connections;
   private final RequestPayloads payloads;
+  private final PekkoCommandCodec codec;
   private final ControlMessageFormat controls;
   private final AtomicLong lastNumber = new AtomicLong();
 
   public OutsideRequests(GroupConnections connections, Serialization serialization) {
     this.connections = connections;
     this.payloads = new RequestPayloads(serialization);
+    this.codec = new PekkoCommandCodec(serialization);
     this.controls = new ControlMessageFormat(serialization);
+  }
+
+  /** Serializes a command once for all attempts. {@link #ask} rejects a command that fails. */
+  public <R> Command<R> serialize(Command<R> command) {
+    return ActorRefSearch.findsIn(command)
+        ? command
+        : codec.serialize(command, /* isForLocalPeer= */ false);
   }
 
   /**
@@ -106,7 +117,7 @@ public final class OutsideRequests {
           RequestPayloads.NO_ACTOR_REFS + " Use the request's result or a notification instead.");
     }
     try {
-      return requireFits(payloads.encode(value), maxBytes);
+      return requireFits(payloads.encode(value, codec), maxBytes);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,

@@ -46,8 +46,8 @@ final class RequestPayloads {
     this.serialization = serialization;
   }
 
-  Bytes encode(Object request) {
-    var payload = new PekkoCommandCodec(serialization).encodeRequest(request);
+  Bytes encode(Object request, PekkoCommandCodec codec) {
+    var payload = codec.encodeRequest(request);
     var in = payload.buffer();
     var serializer = serializerOf(in.getInt());
     var start = PREFIX_BYTES + Short.toUnsignedInt(in.getShort());

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.transport.NodeTransport;
 import io.pekkoraft.internal.core.transport.outside.ClientFrames.Header;
+import io.pekkoraft.internal.core.transport.request.RequestFields;
 import io.pekkoraft.protocol.ClientMessage;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -43,7 +44,7 @@ final class ServedRequests {
   private final Consumer<Throwable> onRejected;
   private final ByteBudget.Share requests;
   private final ByteBudget.Share replies;
-  private final PekkoCommandCodec decoder;
+  private final PekkoCommandCodec codec;
 
   ServedRequests(
       ClientService service,
@@ -58,7 +59,7 @@ final class ServedRequests {
     this.onRejected = onRejected;
     this.requests = service.requests.newShare();
     this.replies = service.replies.newShare();
-    this.decoder = new PekkoCommandCodec(service.serialization);
+    this.codec = new PekkoCommandCodec(service.serialization);
   }
 
   String group() {
@@ -132,19 +133,21 @@ final class ServedRequests {
     @SuppressWarnings("unchecked") // Only the class of the command or query declares the result.
     private ClientMessage read(ByteBuffer in, ActorRef<Object> replyTo) throws IOException {
       if (type == ClientFrames.PROPOSE) {
-        var serialNumber = ClientFrames.readSerialNumber(in);
-        Command<Object> command = decode(in, Command.class);
-        return new ClientMessage.ProposeOnce<>(serialNumber, command, replyTo.narrow());
+        var serialNumber = RequestFields.readSerialNumber(in);
+        var payload = ClientFrames.readRest(in);
+        Command<Object> command = decode(payload, Command.class);
+        return new ClientMessage.ProposeOnce<>(
+            serialNumber, codec.serializeReceived(command, Bytes.wrap(payload)), replyTo.narrow());
       } else if (type == ClientFrames.READ) {
-        var consistency = ClientFrames.readConsistency(in);
-        Query<Object> query = decode(in, Query.class);
+        var consistency = RequestFields.readConsistency(in);
+        Query<Object> query = decode(ClientFrames.readRest(in), Query.class);
         return new ClientMessage.ReadWithIndex<>(query, consistency, replyTo.narrow());
       }
       return service.controls.readRequest(ClientFrames.readRest(in), replyTo);
     }
 
-    private <T> T decode(ByteBuffer in, Class<T> kind) {
-      var value = service.payloads.decode(ClientFrames.readRest(in), kind, decoder);
+    private <T> T decode(byte[] payload, Class<T> kind) {
+      var value = service.payloads.decode(payload, kind, codec);
       declaringType = value.getClass();
       return value;
     }
@@ -166,8 +169,7 @@ final class ServedRequests {
       }
       try {
         if (status.getValue() instanceof IndexedResult<?>(var result, var index)) {
-          var encoded =
-              new PekkoCommandCodec(service.serialization).encodeResult(result, declaringType);
+          var encoded = codec.encodeResult(result, declaringType);
           return ClientFrames.result(number, index, requireFits(encoded));
         }
         return ClientFrames.reply(

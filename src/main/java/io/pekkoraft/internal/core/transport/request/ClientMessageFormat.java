@@ -116,9 +116,20 @@ public final class ClientMessageFormat {
   private static final ObjectMapper CBOR = ClientMessageCbor.mapper();
 
   private final Serialization serialization;
+  private volatile @Nullable PekkoCommandCodec codec;
 
   public ClientMessageFormat(Serialization serialization) {
     this.serialization = serialization;
+  }
+
+  /** Returns the codec for the application's values, which is created on first use. */
+  PekkoCommandCodec codec() {
+    var result = codec;
+    if (result == null) {
+      result = new PekkoCommandCodec(serialization);
+      codec = result;
+    }
+    return result;
   }
 
   /** The wire form of a state machine's result. */
@@ -241,7 +252,7 @@ public final class ClientMessageFormat {
         : writeWithTypeName("result", new Result(value), requestType);
   }
 
-  private static boolean hasOwnFormat(Object value) {
+  static boolean hasOwnFormat(Object value) {
     return value instanceof byte[]
         || value instanceof NotificationPage
         || value instanceof KeyPage
@@ -317,11 +328,10 @@ public final class ClientMessageFormat {
   }
 
   private byte[] writeWithTypeName(String name, Object object, @Nullable Class<?> requestType) {
-    var codec = new PekkoCommandCodec(serialization);
     try {
       var content =
           CBOR.writer()
-              .withAttribute(ClientMessageCbor.CODEC, codec)
+              .withAttribute(ClientMessageCbor.CODEC, codec())
               .withAttribute(ClientMessageCbor.REQUEST_TYPE, requestType)
               .writeValueAsBytes(object);
       return ByteBuffer.allocate(1 + name.length() + content.length)
@@ -356,7 +366,7 @@ public final class ClientMessageFormat {
     try {
       content =
           CBOR.readerFor(type)
-              .withAttribute(ClientMessageCbor.CODEC, new PekkoCommandCodec(serialization))
+              .withAttribute(ClientMessageCbor.CODEC, codec())
               .withAttribute(ClientMessageCbor.REPLY_TO, replyTo)
               .readValue(bytes, 1 + name.length(), bytes.length - 1 - name.length());
     } catch (RuntimeException | LinkageError | StackOverflowError e) {

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,6 +69,7 @@ public final class InboundRequests {
   static final int MAX_NODES = 1000;
 
   private final Scheduler scheduler;
+  private final Executor executor;
   private final NodeTransport nodeTransport;
   private final ClientMessageFormat format;
   private final int maxRequests;
@@ -94,11 +96,13 @@ public final class InboundRequests {
 
   public InboundRequests(
       Scheduler scheduler,
+      Executor executor,
       NodeTransport nodeTransport,
       ClientMessageFormat format,
       int maxRequests,
       DropCounters dropCounters) {
     this.scheduler = scheduler;
+    this.executor = executor;
     this.nodeTransport = nodeTransport;
     this.format = format;
     this.maxRequests = maxRequests;
@@ -133,19 +137,59 @@ public final class InboundRequests {
     if (!recordIfNew(from, nodeRequest)) {
       dropCounters.recordLate();
     } else if (counterOf(nodeRequest).get() >= maxRequests) {
-      sendReply(
-          from,
-          nodeRequest,
-          errorReply(
-              new Overloaded(
-                  nodeTransport.self()
-                      + " has "
-                      + maxRequests
-                      + " requests from other nodes in flight,"
-                      + " which is its limit. Try again later.")));
+      sendReply(from, nodeRequest, errorReply(overloaded()));
+    } else if (nodeRequest instanceof ClientRequest client
+        && RequestListFormat.isList(client.request())) {
+      executeList(from, client);
     } else {
       execute(from, nodeRequest);
     }
+  }
+
+  Overloaded overloaded() {
+    return new Overloaded(
+        nodeTransport.self()
+            + " has "
+            + maxRequests
+            + " requests from other nodes in flight, which is its limit. Try again later.");
+  }
+
+  /** Counts a request of a list until {@link #ended}. Returns false if it exceeds the limit. */
+  boolean begin() {
+    return inFlight.incrementAndGet() <= maxRequests;
+  }
+
+  void ended(int requests) {
+    inFlight.addAndGet(-requests);
+  }
+
+  private void executeList(Address from, ClientRequest list) {
+    var refusal = refusalOf(list);
+    if (refusal.isPresent()) {
+      sendReply(from, list, format.writeReply(refusal.get()));
+      return;
+    }
+    try {
+      new InboundList(this, format, from, list, executor).execute(peers);
+    } catch (RuntimeException | LinkageError | StackOverflowError e) {
+      sendReply(from, list, errorReply(recordFailure(list, e)));
+    }
+  }
+
+  /** Counts a request that could not be handled, and returns the error for its requester. */
+  RaftException recordFailure(NodeRequest nodeRequest, Throwable cause) {
+    if (cause instanceof UnreadableRequestException) {
+      dropCounters.recordMalformed(nodeRequest.from(), cause);
+    } else {
+      dropCounters.recordFailed(nodeRequest.from(), cause);
+    }
+    return exceptionFor(cause);
+  }
+
+  /** Counts a request for a peer that does not run here, and returns the error for it. */
+  RaftException unknownReceiver() {
+    dropCounters.recordUnknownReceiver();
+    return OutboundRequests.notRunningOn(nodeTransport.self());
   }
 
   private AtomicInteger counterOf(NodeRequest nodeRequest) {
@@ -164,12 +208,7 @@ public final class InboundRequests {
               ? callService(from, serviceRequest)
               : askPeer((ClientRequest) nodeRequest, requestType::set);
     } catch (Exception | LinkageError | StackOverflowError e) {
-      if (e instanceof UnreadableRequestException) {
-        dropCounters.recordMalformed(nodeRequest.from(), e);
-      } else {
-        dropCounters.recordFailed(nodeRequest.from(), e);
-      }
-      sendReply(from, nodeRequest, errorReply(exceptionFor(e)));
+      sendReply(from, nodeRequest, errorReply(recordFailure(nodeRequest, e)));
       return;
     }
     reply.ifPresentOrElse(
@@ -225,12 +264,9 @@ public final class InboundRequests {
    */
   private Optional<? extends CompletionStage<?>> askPeer(
       ClientRequest clientRequest, Consumer<@Nullable Class<?>> onRequestType) {
-    var ownId = peers.groupIdOf(clientRequest.group());
-    if (isOtherGroup(clientRequest.groupId(), ownId)) {
-      return Optional.of(CompletableFuture.completedStage(otherGroupError(clientRequest, ownId)));
-    }
-    if (!ownId.equals(GroupId.NONE) && ownId.equals(clientRequest.deletedGroupId())) {
-      return Optional.of(CompletableFuture.completedStage(deletedGroupError(clientRequest)));
+    var refusal = refusalOf(clientRequest);
+    if (refusal.isPresent()) {
+      return refusal.map(CompletableFuture::completedStage);
     }
     return peers.askHere(
         clientRequest.group(),
@@ -241,6 +277,17 @@ public final class InboundRequests {
           return request;
         },
         clientRequest.timeout());
+  }
+
+  private Optional<StatusReply<?>> refusalOf(ClientRequest clientRequest) {
+    var ownId = peers.groupIdOf(clientRequest.group());
+    if (isOtherGroup(clientRequest.groupId(), ownId)) {
+      return Optional.of(otherGroupError(clientRequest, ownId));
+    }
+    if (!ownId.equals(GroupId.NONE) && ownId.equals(clientRequest.deletedGroupId())) {
+      return Optional.of(deletedGroupError(clientRequest));
+    }
+    return Optional.empty();
   }
 
   private static boolean isOtherGroup(GroupId requested, GroupId own) {
@@ -345,12 +392,20 @@ public final class InboundRequests {
     try {
       return format.readRequest(clientRequest.request(), replyTo);
     } catch (IOException e) {
-      throw new UnreadableRequestException(
-          nodeTransport.self() + " can't deserialize the request: " + e.getMessage(), e);
+      throw unreadable(e);
     }
   }
 
-  private byte[] serializeReply(Object reply, @Nullable Class<?> requestType) {
+  RuntimeException unreadable(IOException cause) {
+    return new UnreadableRequestException(
+        nodeTransport.self() + " can't deserialize the request: " + cause.getMessage(), cause);
+  }
+
+  boolean fits(int replyBytes) {
+    return replyBytes <= nodeTransport.maxContentBytes();
+  }
+
+  byte[] serializeReply(Object reply, @Nullable Class<?> requestType) {
     byte[] content;
     try {
       content = format.writeReply(reply, requestType);
@@ -387,7 +442,7 @@ public final class InboundRequests {
         });
   }
 
-  private void sendReply(Address to, NodeRequest nodeRequest, byte[] content) {
+  void sendReply(Address to, NodeRequest nodeRequest, byte[] content) {
     nodeTransport.send(
         to, new Reply(nodeTransport.self(), nodeRequest.id(), content), content.length);
   }

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -50,6 +51,9 @@ public final class OutboundRequests {
   private final int maxRequests;
   private final AtomicLong latestRequestNumber = new AtomicLong();
   private final ConcurrentMap<Long, SentRequest> inFlight = new ConcurrentHashMap<>();
+
+  /** The number of unanswered requests in lists, minus the lists in {@link #inFlight}. */
+  private final AtomicInteger listed = new AtomicInteger();
 
   /**
    * A request that has been sent and is waiting for its reply.
@@ -146,16 +150,40 @@ public final class OutboundRequests {
         expectsStatus,
         null,
         content,
-        id ->
-            new ClientRequest(
-                nodeTransport.self(),
-                id,
-                to.group(),
-                groupId,
-                deletedGroupId,
-                to.peer(),
-                timeout.toMillis(),
-                content));
+        clientRequest(to, groupId, deletedGroupId, content, timeout));
+  }
+
+  /**
+   * Like {@link #ask}, but for a list of {@link OutboundLists}, whose replies arrive as {@code
+   * parts}. The caller {@linkplain #tryReserve counts} the list's requests, and completes the
+   * future when it expects no further part.
+   */
+  CompletableFuture<Object> askList(
+      Address node,
+      PeerKey to,
+      GroupId groupId,
+      GroupId deletedGroupId,
+      byte[] list,
+      Duration timeout,
+      Consumer<byte[]> parts) {
+    var request = new SentRequest(node, true, parts, new CompletableFuture<>());
+    listed.decrementAndGet();
+    request.reply().whenComplete((received, failure) -> listed.incrementAndGet());
+    return send(request, list, clientRequest(to, groupId, deletedGroupId, list, timeout));
+  }
+
+  private Function<RequestId, NodeRequest> clientRequest(
+      PeerKey to, GroupId groupId, GroupId deletedGroupId, byte[] content, Duration timeout) {
+    return id ->
+        new ClientRequest(
+            nodeTransport.self(),
+            id,
+            to.group(),
+            groupId,
+            deletedGroupId,
+            to.peer(),
+            timeout.toMillis(),
+            content);
   }
 
   /**
@@ -186,9 +214,18 @@ public final class OutboundRequests {
       @Nullable Consumer<byte[]> earlierParts,
       byte[] content,
       Function<RequestId, NodeRequest> requestWithId) {
-    var reply = new CompletableFuture<Object>();
-    var request = new SentRequest(node, expectsStatus, earlierParts, reply);
-    var refusal = errorIfTooManyOrTooLarge(content);
+    var request = new SentRequest(node, expectsStatus, earlierParts, new CompletableFuture<>());
+    if (isFull()) {
+      request.fail(tooManyRequests());
+      return request.reply();
+    }
+    return send(request, content, requestWithId);
+  }
+
+  private CompletableFuture<Object> send(
+      SentRequest request, byte[] content, Function<RequestId, NodeRequest> requestWithId) {
+    var reply = request.reply();
+    var refusal = nodeTransport.errorIfTooLarge(content.length);
     if (refusal.isPresent()) {
       request.fail(refusal.get());
       return reply;
@@ -209,19 +246,32 @@ public final class OutboundRequests {
       timer.cancel();
       inFlight.remove(number, request);
     });
-    nodeTransport.send(node, nodeRequest, content.length);
+    nodeTransport.send(request.node(), nodeRequest, content.length);
     return reply;
   }
 
-  private Optional<RaftException> errorIfTooManyOrTooLarge(byte[] content) {
-    if (inFlight.size() >= maxRequests) {
-      return Optional.of(
-          new Overloaded(
-              "This node has "
-                  + maxRequests
-                  + " requests to other nodes in flight, which is its limit. Send fewer at once."));
+  private boolean isFull() {
+    return inFlight.size() + listed.get() >= maxRequests;
+  }
+
+  /** Counts a request for a list until {@link #release}. Returns false if too many are in flight. */
+  boolean tryReserve() {
+    if (isFull()) {
+      return false;
     }
-    return nodeTransport.errorIfTooLarge(content.length);
+    listed.incrementAndGet();
+    return true;
+  }
+
+  void release() {
+    listed.decrementAndGet();
+  }
+
+  Overloaded tooManyRequests() {
+    return new Overloaded(
+        "This node has "
+            + maxRequests
+            + " requests to other nodes in flight, which is its limit. Send fewer at once.");
   }
 
   /**
@@ -283,9 +333,7 @@ public final class OutboundRequests {
       return false;
     }
     if (reply.content().length == 0) {
-      request.fail(
-          new NotLeader(
-              "The requested peer or service does not run on " + node + ".", Optional.empty()));
+      request.fail(notRunningOn(node.toString()));
       return true;
     }
     try {
@@ -294,9 +342,14 @@ public final class OutboundRequests {
       // timer would no longer fail it.
     } catch (Exception e) {
       onMalformed.accept(e);
-      request.fail(errorForUnreadableReply(node, reply, e));
+      request.fail(unreadableReply(node, e, format.isResult(reply.content())));
     }
     return true;
+  }
+
+  static NotLeader notRunningOn(String node) {
+    return new NotLeader(
+        "The requested peer or service does not run on " + node + ".", Optional.empty());
   }
 
   /**
@@ -305,9 +358,9 @@ public final class OutboundRequests {
    * the result of a state machine, the request was executed and only its result is lost. Otherwise
    * the outcome is unknown.
    */
-  private RaftException errorForUnreadableReply(Address node, Reply reply, Exception cause) {
+  static RaftException unreadableReply(Address node, Exception cause, boolean isResult) {
     var message = "The reply of " + node + " can't be deserialized: " + cause;
-    return format.isResult(reply.content()) ? new ResultLost(message) : new OutcomeUnknown(message);
+    return isResult ? new ResultLost(message) : new OutcomeUnknown(message);
   }
 
   public long latestRequestNumber() {

@@ -100,6 +100,15 @@ class RaftClientActorTest {
     }
 
     @Test
+    @DisplayName("the request that opens the session does not count towards max-pending")
+    void boundsWhileOpening() {
+      var client = new ClientUnderTest("client.max-pending = 2");
+      client.proposes("a");
+      assertThat(client.proposes("b").hasMessages()).isFalse();
+      assertFailed(client.proposes("c"), Overloaded.class);
+    }
+
+    @Test
     @DisplayName("requests beyond max-pending are refused at once")
     void bounds() {
       var client = ClientUnderTest.withSession("client.max-pending = 2");

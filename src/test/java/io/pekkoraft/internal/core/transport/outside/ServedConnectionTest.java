@@ -23,6 +23,7 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedCommand;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.SerialNumber;
@@ -303,8 +304,28 @@ class ServedConnectionTest {
     }
     assertThat(CREATED).hasValue(created);
 
-    client.send(propose(service.payloads.encode(text)));
-    assertThat(((ClientMessage.ProposeOnce<?>) executed.getFirst()).command()).isEqualTo(text);
+    client.send(propose(service.payloads.encode(text, codec)));
+    assertThat(codec.decode(lastLoggedBytes())).isEqualTo(text);
+  }
+
+  private Bytes lastLoggedBytes() {
+    var command = ((ClientMessage.ProposeOnce<?>) executed.getLast()).command();
+    return ((SerializedCommand<?>) command).bytes();
+  }
+
+  record NewerAdd(long number, long factor) implements Command<Long>, CborSerializable {}
+
+  @Test
+  @DisplayName("a field that the node's class lacks does not reach the log")
+  void unknownFields() {
+    var own = codec.encodeRequest(new Add(1));
+    var newer = PekkoCommandCodec.Parts.of(codec.encodeRequest(new NewerAdd(1, 7)));
+    var client = connect("sum").send(propose(own));
+
+    client.send(propose(RawFrames.payload(47005, Add.class.getName(), newer.bytes())));
+
+    assertThat(executed).hasSize(2);
+    assertThat(lastLoggedBytes()).isEqualTo(own);
   }
 
   @Test

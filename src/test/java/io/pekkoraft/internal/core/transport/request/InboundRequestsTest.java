@@ -67,7 +67,7 @@ class InboundRequestsTest {
 
   private InboundRequests inboundRequests() {
     var inboundRequests =
-        new InboundRequests(timers, nodeTransport, format, MAX_REQUESTS, dropCounters);
+        new InboundRequests(timers, Runnable::run, nodeTransport, format, MAX_REQUESTS, dropCounters);
     inboundRequests.serve(
         "service",
         (content, timeout) -> {
