@@ -42,6 +42,7 @@ public final class Deserializer implements Extension {
   private final CborValueSerializer valueSerializer;
   private final DeclaredResults declaredResults;
   private final KnownClasses knownClasses;
+  private final PrimitiveResults primitiveResults;
   private final boolean lacksRemoting;
   private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
@@ -59,6 +60,7 @@ public final class Deserializer implements Extension {
     this.valueSerializer = CborValueSerializer.of(serialization);
     this.declaredResults = new DeclaredResults(serialization);
     this.knownClasses = new KnownClasses(serialization);
+    this.primitiveResults = new PrimitiveResults(serialization);
     this.lacksRemoting = NoActorRefs.appliesTo(system.settings().config());
   }
 
@@ -75,6 +77,10 @@ public final class Deserializer implements Extension {
 
   KnownClasses knownClasses() {
     return knownClasses;
+  }
+
+  PrimitiveResults primitiveResults() {
+    return primitiveResults;
   }
 
   public static Deserializer of(Serialization serialization) {

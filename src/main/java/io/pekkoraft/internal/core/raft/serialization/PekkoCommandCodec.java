@@ -132,13 +132,13 @@ public final class PekkoCommandCodec implements CommandCodec {
    */
   public <R> Command<R> serializeReceived(Command<R> command, Bytes received) {
     try {
-      if (isKnownAsLossless(command)) {
+      if (known.hasRoundTripped(command.getClass()) && valueSerializer.losslessTypes().isKept(command)) {
         var own = encode(command);
         if (own.equals(received)) { // Then the command is its own read-back.
           return new SerializedCommand<>(command.getClass(), new Encoded(own, command));
         }
       }
-    } catch (ApplicationFailure reportedLater) {
+    } catch (ApplicationFailure | StackOverflowError reportedLater) {
       return command;
     }
     return serialize(command, /* isForLocalPeer= */ true);
@@ -228,6 +228,10 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (isRelease030 || result instanceof Done) {
       return encode(result);
     }
+    var primitive = deserializer.primitiveResults().tryWrite(result);
+    if (primitive != null) {
+      return primitive;
+    }
     var results = deserializer.declaredResults();
     if (!ApplicationCode.call(() -> results.isNeededFor(result, request))) {
       return encodeOutput(result);
@@ -299,11 +303,10 @@ public final class PekkoCommandCodec implements CommandCodec {
    * value that behaves in the same way.
    */
   public boolean isSameAsItsCopy(Object value) {
-    return isKnownAsLossless(value) && SmallValues.isSmallAndImmutable(value);
-  }
-
-  private boolean isKnownAsLossless(Object value) {
-    return known.hasRoundTripped(value.getClass()) && valueSerializer.losslessTypes().isKept(value);
+    // The size comes first, because the other check walks the whole value, which may be cyclic.
+    return known.hasRoundTripped(value.getClass())
+        && SmallValues.isSmallAndImmutable(value)
+        && valueSerializer.losslessTypes().isKept(value);
   }
 
   /**
@@ -417,7 +420,12 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Object decodeResult(Bytes payload) {
-    return ApplicationCode.call(() -> read(payload, /* isResult= */ true));
+    try {
+      var primitive = deserializer.primitiveResults().tryRead(payload);
+      return primitive == null ? read(payload, /* isResult= */ true) : primitive;
+    } catch (Throwable thrown) {
+      throw ApplicationCode.failure(thrown);
+    }
   }
 
   private Object read(Bytes payload, boolean isResult) {
