@@ -105,7 +105,11 @@ public final class ClientHandle {
     this.actor =
         system
             .systemActorOf(
-                actor(peers, settings, startTimeLeft, leader -> isLeaderLocal = peers.isLocal(leader)),
+                actor(
+                    peers,
+                    settings,
+                    startTimeLeft,
+                    leader -> isLeaderLocal = peers.isLocal(leader)),
                 "raft-client-" + peers.group() + "-" + ACTOR_COUNTER.incrementAndGet(),
                 RaftDispatchers.PEERS)
             .unsafeUpcast();
@@ -228,7 +232,7 @@ public final class ClientHandle {
       lastDeadline.accumulateAndGet(deadline.nanos(), (a, b) -> a - b < 0 ? b : a);
     }
     var result = new CompletableFuture<A>();
-    BiConsumer<@Nullable StatusReply<R>, Throwable> onReply =
+    BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> onReply =
         (reply, failure) -> {
           limit.release();
           if (reply != null && reply.isSuccess()) {
@@ -239,8 +243,14 @@ public final class ClientHandle {
           }
         };
     asks.<Object, StatusReply<R>>ask(
-        actor, calls::tell, request, deadline, callbacks, TraceContext.wrap(onReply));
+        actor, calls::tell, request, deadline, callbacks, traced(onReply));
     return result;
+  }
+
+  @SuppressWarnings("NullAway") // TraceContext passes null arguments on.
+  private static <R> BiConsumer<@Nullable R, @Nullable Throwable> traced(
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    return TraceContext.wrap(callback);
   }
 
   private Duration configuredTimeout() {
@@ -303,7 +313,7 @@ public final class ClientHandle {
         RaftClientRequest.Close::new,
         asks.deadlineAfter(forRequests.plus(forSession)),
         callbacks,
-        TraceContext.wrap(LocalAsk.completing(stopped)));
+        traced(LocalAsk.completing(stopped)));
     return stopped;
   }
 }

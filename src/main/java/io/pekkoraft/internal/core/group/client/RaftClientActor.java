@@ -99,7 +99,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   public static Behavior<RaftClientRequest> create(
       ClientSetup setup, Duration startTime, Consumer<PeerId> onLeader) {
     return Behaviors.<Object>setup(context ->
-            Behaviors.withTimers(timers -> new RaftClientActor(context, timers, setup, startTime, onLeader)))
+            Behaviors.withTimers(
+                timers -> new RaftClientActor(context, timers, setup, startTime, onLeader)))
         .narrow();
   }
 

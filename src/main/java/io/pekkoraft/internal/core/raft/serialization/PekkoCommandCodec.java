@@ -132,7 +132,8 @@ public final class PekkoCommandCodec implements CommandCodec {
    */
   public <R> Command<R> serializeReceived(Command<R> command, Bytes received) {
     try {
-      if (known.hasRoundTripped(command.getClass()) && valueSerializer.losslessTypes().isKept(command)) {
+      if (known.hasRoundTripped(command.getClass())
+          && valueSerializer.losslessTypes().isKept(command)) {
         var own = encode(command);
         if (own.equals(received)) { // Then the command is its own read-back.
           return new SerializedCommand<>(command.getClass(), new Encoded(own, command));

@@ -19,6 +19,7 @@ import scala.jdk.javaapi.CollectionConverters;
 final class PrimitiveResults {
   private final List<Binding> bindings;
 
+  @SuppressWarnings("ArrayRecordComponent") // Bindings are never compared.
   private record Binding(Class<?> type, Serializer serializer, byte[] header) {}
 
   PrimitiveResults(Serialization serialization) {

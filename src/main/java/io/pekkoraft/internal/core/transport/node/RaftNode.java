@@ -152,7 +152,12 @@ public final class RaftNode implements Extension {
             outboundRequests, nodeTransport, format, () -> localPeers, dropCounters, dispatcher);
     this.inboundRequests =
         new InboundRequests(
-            this::scheduleOnce, dispatcher, nodeTransport, format, settings.maxPending(), dropCounters);
+            this::scheduleOnce,
+            dispatcher,
+            nodeTransport,
+            format,
+            settings.maxPending(),
+            dropCounters);
     this.inboundMessageHandler =
         new InboundMessageHandler(
             peerAddresses,

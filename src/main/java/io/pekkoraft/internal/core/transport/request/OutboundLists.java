@@ -244,7 +244,8 @@ public final class OutboundLists {
       return switch (error) {
         // The node has been rolled back to a release without lists. The retry knows that, because
         // the node's hello has arrived before this reply.
-        case CommandRefused refused when refused.reason() == CommandRefused.Reason.NOT_SERIALIZABLE ->
+        case CommandRefused refused
+            when refused.reason() == CommandRefused.Reason.NOT_SERIALIZABLE ->
             new NotLeader(String.valueOf(refused.getMessage()), Optional.empty());
         case RaftException other -> other;
         case null, default -> new OutcomeUnknown(to.node() + " has sent an unexpected reply.");

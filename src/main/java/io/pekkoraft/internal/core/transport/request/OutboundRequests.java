@@ -254,7 +254,9 @@ public final class OutboundRequests {
     return inFlight.size() + listed.get() >= maxRequests;
   }
 
-  /** Counts a request for a list until {@link #release}. Returns false if too many are in flight. */
+  /**
+   * Counts a request for a list until {@link #release}. Returns false if too many are in flight.
+   */
   boolean tryReserve() {
     if (isFull()) {
       return false;

@@ -52,7 +52,9 @@ final class RequestListFormat {
   /** The most elements of a list, which limits how long a list occupies the receiver's thread. */
   static final int MAX_ELEMENTS = 256;
 
-  /** The most bytes of a list of several elements. A larger element is sent in a list of its own. */
+  /**
+   * The most bytes of a list of several elements. A larger element is sent in a list of its own.
+   */
   static final int MAX_BYTES = 30 << 10;
 
   private static final byte[] TYPE_NAME = {4, 'l', 'i', 's', 't'};
@@ -193,7 +195,9 @@ final class RequestListFormat {
     return reply.kind() == RESULT || reply.kind() == INDEXED_RESULT;
   }
 
-  /** Returns the end (exclusive) of the elements from {@code start} on that fit into one message. */
+  /**
+   * Returns the end (exclusive) of the elements from {@code start} on that fit into one message.
+   */
   static int endOfMessage(List<Element> elements, int start) {
     var end = start + 1;
     var bytes = (long) elements.get(start).size();
@@ -251,7 +255,7 @@ final class RequestListFormat {
       if (length < 0 || length > in.remaining()) {
         throw new IOException("An element of " + length + " bytes does not fit into its list.");
       }
-      var content = new Bytes(in.array(), in.position(), length);
+      var content = new Bytes(in.array(), in.arrayOffset() + in.position(), length);
       elements.add(new Element(kind, number, Bytes.EMPTY, content));
       in.position(in.position() + length);
     }
@@ -263,6 +267,6 @@ final class RequestListFormat {
   }
 
   private static Bytes restOf(ByteBuffer in) {
-    return new Bytes(in.array(), in.position(), in.remaining());
+    return new Bytes(in.array(), in.arrayOffset() + in.position(), in.remaining());
   }
 }

@@ -67,7 +67,8 @@ class InboundRequestsTest {
 
   private InboundRequests inboundRequests() {
     var inboundRequests =
-        new InboundRequests(timers, Runnable::run, nodeTransport, format, MAX_REQUESTS, dropCounters);
+        new InboundRequests(
+            timers, Runnable::run, nodeTransport, format, MAX_REQUESTS, dropCounters);
     inboundRequests.serve(
         "service",
         (content, timeout) -> {

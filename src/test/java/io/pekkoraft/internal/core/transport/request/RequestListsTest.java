@@ -3,6 +3,8 @@ package io.pekkoraft.internal.core.transport.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -16,8 +18,6 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
-import io.pekkoraft.CborSerializable;
-import io.pekkoraft.Command;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
@@ -76,9 +76,10 @@ class RequestListsTest {
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
 
-  record Blob(byte[] bytes) implements Command<Long>, CborSerializable {}
+  record Blob(String text) implements Command<Long>, CborSerializable {}
 
-  private record Executed(ClientMessage request, Duration timeout, CompletableFuture<Object> reply) {
+  private record Executed(
+      ClientMessage request, Duration timeout, CompletableFuture<Object> reply) {
     void answer(Object result) {
       reply.complete(StatusReply.success(result));
     }
@@ -288,7 +289,9 @@ class RequestListsTest {
     executed.get(1).reply().complete(StatusReply.error(new CommandFailed("No such key", null)));
     assertThat(nodes.deliverReplies()).isOne();
     assertThat(outcomes.get(0)).isNotDone();
-    assertThat(errorOf(outcomes.get(1))).isInstanceOf(CommandFailed.class).hasMessage("No such key");
+    assertThat(errorOf(outcomes.get(1)))
+        .isInstanceOf(CommandFailed.class)
+        .hasMessage("No such key");
     assertThat(outcomes.get(2).resultNow()).isEqualTo(StatusReply.success(6L));
     assertThat(outcomes.get(3).resultNow()).isEqualTo(StatusReply.success(indexed));
 
@@ -408,8 +411,8 @@ class RequestListsTest {
   void largeValues() {
     var nodes = new Nodes();
     var first = nodes.propose(new Add(1));
-    var tooLarge = nodes.propose(new Blob(new byte[2 << 20]));
-    var large = nodes.propose(new Blob(new byte[1 << 20]));
+    var tooLarge = nodes.propose(new Blob("x".repeat(2 << 20)));
+    var large = nodes.propose(new Blob("x".repeat(1 << 20)));
     var last = nodes.propose(new Add(2));
     var alsoLast = nodes.propose(new Add(3));
     nodes.deliverRequests();
@@ -447,7 +450,8 @@ class RequestListsTest {
       nodes.executed.forEach(it -> it.answer(new IndexedResult<>(1L, LogIndex.of(1))));
       nodes.runTasks();
       if (!damagesList) {
-        nodes.replies.replaceAll(it -> new Reply(it.from(), it.id(), damaged(it.content(), random)));
+        nodes.replies.replaceAll(
+            it -> new Reply(it.from(), it.id(), damaged(it.content(), random)));
       }
       nodes.deliverReplies();
       nodes.timers.all().getFirst().task().run();
