@@ -1,9 +1,12 @@
 package io.pekkoraft.internal.core.transport.tcp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.TooLongFrameException;
 import java.nio.ByteOrder;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -14,11 +17,45 @@ import java.util.function.BooleanSupplier;
 final class FrameDecoder extends LengthFieldBasedFrameDecoder {
   private static final int MAX_HELLO_BYTES = 4096;
 
+  /**
+   * The connection is closed if no frame is completed for this long. Nodes ping each other much
+   * more often, and split large frames. Arriving bytes do not count, because after a corrupt length
+   * all later frames look like the content of one frame.
+   */
+  private static final int MAX_SECONDS_WITHOUT_FRAME = 30;
+
   private final BooleanSupplier hasReceivedHello;
+  private int secondsWithoutFrame;
+  private Future<?> timer;
 
   FrameDecoder(int maxFrameBytes, BooleanSupplier hasReceivedHello) {
     super(maxFrameBytes, 0, FrameFormat.LENGTH_BYTES, 0, FrameFormat.LENGTH_BYTES);
     this.hasReceivedHello = hasReceivedHello;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    timer = context.executor().scheduleWithFixedDelay(() -> tick(context), 1, 1, TimeUnit.SECONDS);
+  }
+
+  private void tick(ChannelHandlerContext context) {
+    if (++secondsWithoutFrame >= MAX_SECONDS_WITHOUT_FRAME) {
+      context.close();
+    }
+  }
+
+  @Override
+  protected void handlerRemoved0(ChannelHandlerContext context) {
+    timer.cancel(false);
+  }
+
+  @Override
+  protected Object decode(ChannelHandlerContext context, ByteBuf in) throws Exception {
+    var frame = super.decode(context, in);
+    if (frame != null) {
+      secondsWithoutFrame = 0;
+    }
+    return frame;
   }
 
   @Override

@@ -13,7 +13,6 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.pekkoraft.internal.core.common.settings.TrustedNetwork;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
@@ -56,12 +55,6 @@ import org.slf4j.LoggerFactory;
 public final class TcpTransport implements NodeTransport {
   private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
   private static final int CONNECT_TIMEOUT_MILLIS = 1000;
-
-  /**
-   * An inbound connection is closed if no data arrives for this many seconds. Nodes ping each other
-   * much more often, so a connection that is silent for this long is broken or no longer in use.
-   */
-  private static final int READ_TIMEOUT_SECONDS = 30;
 
   /**
    * An outbound connection is closed if sent data is not acknowledged within this time. This
@@ -222,9 +215,7 @@ public final class TcpTransport implements NodeTransport {
             processEndDetector,
             hellos);
     pipeline.addLast(
-        new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
-        new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
-        connection);
+        new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello), connection);
     if (tls.isPresent()) {
       SessionCheckHandler.addToAccepted(
               pipeline.channel(), clientPort.handshakesOf(pipeline.channel()))
