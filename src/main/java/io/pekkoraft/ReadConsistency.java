@@ -12,7 +12,9 @@ import java.util.Objects;
 public sealed interface ReadConsistency {
   /**
    * A read that sees every write that was acknowledged before the read was sent. The leader answers
-   * after it has confirmed its leadership with a quorum (ReadIndex, thesis §6.4).
+   * after it has confirmed its leadership with a quorum (ReadIndex, thesis §6.4). For a {@code
+   * RaftGroup}, a follower in the caller's actor system may answer instead, as for {@link
+   * Follower}.
    */
   record Linearizable() implements ReadConsistency {}
 
@@ -84,10 +86,7 @@ public sealed interface ReadConsistency {
    */
   record Session() implements ReadConsistency {}
 
-  /**
-   * Returns the level at which the leader answers and the read misses no acknowledged write. See
-   * {@link Linearizable}.
-   */
+  /** Returns the level at which the read misses no acknowledged write. See {@link Linearizable}. */
   static ReadConsistency linearizable() {
     return new Linearizable();
   }

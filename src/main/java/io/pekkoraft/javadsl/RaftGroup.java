@@ -604,6 +604,9 @@ public final class RaftGroup {
    * Runs a linearizable query. The query sees a state that includes every write that was
    * acknowledged before this call. It is always safe to retry a query.
    *
+   * <p>If this actor system runs a follower that keeps up with the leader, that follower answers,
+   * after the leader has confirmed its state. Otherwise the leader answers.
+   *
    * @return a future with the result of the query. It fails with {@link
    *     RaftException.CommandFailed} if the query handler throws, and with another {@link
    *     RaftException} if, for example, the query is rejected or is not answered within {@code
@@ -624,10 +627,8 @@ public final class RaftGroup {
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
     requireNonNull(query, "query must not be null");
     requireNonNull(consistency, "consistency must not be null");
-    return consistency instanceof ReadConsistency.Linearizable
-            || consistency instanceof ReadConsistency.Lease
-        ? router.read(replyTo -> new Read<>(query, consistency, replyTo), hasDirectCallbacks)
-        : router.askAnyPeer(replyTo -> new Read<>(query, consistency, replyTo));
+    return router.read(
+        consistency, (level, replyTo) -> new Read<>(query, level, replyTo), hasDirectCallbacks);
   }
 
   /**
@@ -639,7 +640,8 @@ public final class RaftGroup {
   public <Result> CompletionStage<IndexedResult<Result>> readWithIndex(Query<Result> query) {
     requireNonNull(query, "query must not be null");
     return router.read(
-        replyTo -> new ReadWithIndex<>(query, ReadConsistency.linearizable(), replyTo),
+        ReadConsistency.linearizable(),
+        (level, replyTo) -> new ReadWithIndex<>(query, level, replyTo),
         hasDirectCallbacks);
   }
 

@@ -17,9 +17,8 @@ final class ReadMutants {
             Scenario.ISOLATED_READ,
             edit(
                 "Leader",
-                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
-                    + " {",
-                "if (true) {")),
+                "reads.isFreshEnough(request.consistency(), successorMayTakeOver)",
+                "true")),
         mutant(
                 "a leader answers a read before an entry of its own term is committed",
                 "thesis §6.4",
@@ -55,10 +54,48 @@ final class ReadMutants {
                 Scenario.READS,
                 edit(
                     "Role",
-                    "if (peer.readReplies().isFreshEnough(request.consistency())) {",
-                    "if (request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower)"
-                        + " {"))
+                    "peer.readReplies().isFreshEnough(request.consistency())",
+                    "request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower"))
             .withFirstSeed(3),
+        mutant(
+            "a follower answers a linearizable read of its own node without a read index",
+            "thesis §6.4",
+            Scenario.OWN_PEER_READS,
+            edit("FollowerReads", "queue(ofOwnNode);", "replies.answer(ofOwnNode);")),
+        mutant(
+            "a read shares a ReadIndex request that was sent before the read arrived",
+            "thesis §6.4",
+            Scenario.OWN_PEER_READS,
+            edit(
+                "ReadIndex",
+                "waiting.add(read);",
+                "(rounds.isEmpty() ? waiting : rounds.getLast().reads()).add(read);")),
+        mutant(
+            "a follower answers the linearizable read of a client that is looking for the leader",
+            "thesis §6.2",
+            Scenario.OWN_PEER_READS,
+            edit(
+                "OwnPeerRead",
+                "read.consistency() == CONSISTENCY",
+                "read.consistency().equals(CONSISTENCY)")),
+        mutant(
+            "a follower that lacks committed entries lets the reads of its node wait",
+            "own: a lagging follower does not delay linearizable reads",
+            Scenario.OWN_PEER_READS,
+            edit("FollowerLag", "leaderCommit.isAfter(committed) ||", "")),
+        mutant(
+            "a new leader gives a follower its commit index as the read index",
+            "thesis §6.4",
+            Scenario.LEADER_READS,
+            edit(
+                "LeaderReads",
+                "new FollowerRead(request, readIndex())",
+                "new FollowerRead(request, state.log().committed())")),
+        mutant(
+            "the leader of a replaced cluster gives out a read index",
+            "own: a cluster answers no reads after its standby was promoted",
+            Scenario.LEADER_READS,
+            edit("LeaderReads", "&& !replies.isClusterOutdated()", "")),
         mutant(
             "a peer without a leader answers a stale read whatever the age of its state",
             "thesis §6.4",

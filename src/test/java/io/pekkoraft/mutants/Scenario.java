@@ -101,6 +101,8 @@ enum Scenario implements SeededScenario {
   ORDER_OF_SETS(1, new UnitTests("core.common.digest.RoundTripTest#unmodifiableViews")),
   STORED_VALUES(1, new UnitTests("core.common.jackson.StoredValuesTest")),
   REUSED_PARSER(1, new UnitTests("core.common.jackson.CborStreamsTest")),
+  OWN_PEER_READS(1, new UnitTests("core.raft.follower.OwnPeerReadsTest")),
+  LEADER_READS(1, new UnitTests("core.raft.leader.LeaderReadsTest")),
   REQUEST_BATCH(1, new UnitTests("core.raft.leader.RequestBatchTest")),
   SEALED_TYPE(1, new UnitTests("core.common.digest.RoundTripTest#sealedType")),
   CHANGED_ORDER(1, new UnitTests("core.common.digest.RoundTripTest#changedOrder")),

@@ -7,6 +7,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.pekko.TraceContext;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
@@ -21,6 +23,7 @@ import io.pekkoraft.internal.core.group.client.PendingRequest;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Target;
 import io.pekkoraft.internal.core.group.client.RequestRetrier;
+import io.pekkoraft.internal.core.raft.protocol.OwnPeerRead;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
@@ -32,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,7 +49,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * request is sent to it directly, on the caller's thread and without locking. If the leader is
  * unknown, or the direct attempt fails, a {@link RequestRetrier} takes over the request. The
  * retrier searches for the leader, and retries the request as far as the request's retry policy
- * allows.
+ * allows. A read is first offered to a peer in this actor system, if that peer may answer it.
  *
  * <p>This class is thread-safe. The {@code RequestRetrier} is not, so the router's lock protects
  * it. Messages are sent and futures are completed after the lock is released, because serialization
@@ -59,6 +63,9 @@ public final class LeaderRouter {
   private final RequestLimit commands;
   private final RequestLimit reads;
   private final ExecutionContextExecutor clientDispatcher;
+  private final OwnPeers forLinearizableReads = new OwnPeers(this::localPeers);
+  private final OwnPeers forOtherReads = new OwnPeers(this::localPeers);
+  private final AttemptWatch anyPeerAttempts = new AttemptWatch(this::afterBackoff);
 
   /** The messages to send when the lock is released. */
   private List<Runnable> toSend = new ArrayList<>();
@@ -177,8 +184,16 @@ public final class LeaderRouter {
       return;
     }
     isTickScheduled = true;
+    afterBackoff(this::tick);
+  }
+
+  private void afterBackoff(Runnable task) {
     SchedulerTimers.once(
-        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher);
+        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, task, clientDispatcher);
+  }
+
+  private List<PeerId> localPeers() {
+    return peers.all().stream().filter(peers::isLocal).toList();
   }
 
   private void tick() {
@@ -212,26 +227,38 @@ public final class LeaderRouter {
             isDirect));
   }
 
-  /** Sends a read to the leader like {@link #propose}, and retries it if its outcome is unknown. */
-  public <R> CompletionStage<R> read(
-      Function<ActorRef<StatusReply<R>>, Request<R>> request, boolean isDirect) {
-    return reads.tryAcquire()
-        ? start(
-            new Call<>(
-                Target.LEADER, Retry.IDEMPOTENT, request, settings.timeout(), reads, isDirect))
-        : CompletableFuture.failedFuture(reads.refusal());
+  /** Creates the message for one attempt of a read. */
+  @FunctionalInterface
+  public interface ReadMessage<R> {
+    Request<R> create(ReadConsistency consistency, ActorRef<StatusReply<R>> replyTo);
   }
 
   /**
-   * Sends a read-only request to one peer after another until a peer answers it. A peer in this
-   * actor system is tried first.
+   * Sends a read to a peer that may answer it at the given level, and retries it if its outcome is
+   * unknown. A peer in this actor system is preferred, except for a {@code Lease} read.
+   *
+   * @param isDirect as for {@link #propose}; applies only to the levels that need the leader
    */
-  public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return reads.tryAcquire()
-        ? start(
-            new Call<>(
-                Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout(), reads, false))
-        : CompletableFuture.failedFuture(reads.refusal());
+  public <R> CompletionStage<R> read(
+      ReadConsistency consistency, ReadMessage<R> message, boolean isDirect) {
+    if (!reads.tryAcquire()) {
+      return CompletableFuture.failedFuture(reads.refusal());
+    }
+    var isLinearizable = consistency instanceof ReadConsistency.Linearizable;
+    if (isLinearizable && isLeaderRemote) {
+      var own = forLinearizableReads.next(registry.nanoTime());
+      if (own != null) {
+        return start(new OwnPeerCall<>(message, own, isDirect));
+      }
+    }
+    Function<ActorRef<StatusReply<R>>, Request<R>> request =
+        replyTo -> message.create(consistency, replyTo);
+    if (isLinearizable || consistency instanceof ReadConsistency.Lease) {
+      return start(
+          new Call<>(
+              Target.LEADER, Retry.IDEMPOTENT, request, settings.timeout(), reads, isDirect));
+    }
+    return start(new AnyPeerCall<>(request, forOtherReads.next(registry.nanoTime())));
   }
 
   /** Sends an operator's request, which must get through even while commands are rejected. */
@@ -250,8 +277,7 @@ public final class LeaderRouter {
   }
 
   private <R> CompletionStage<R> start(Call<R> call) {
-    if (call.target == Target.ANY_PEER
-        || call.firstAsked == null
+    if (call.firstAsked == null
         || peers.whyClosed().get().isPresent()
         || !call.trySend(call.firstAsked)) {
       update(() -> retrier.add(call.pending()));
@@ -303,7 +329,7 @@ public final class LeaderRouter {
    * One request of a caller, across all attempts to send it. Completes the caller's future with the
    * final result or failure.
    */
-  private final class Call<R>
+  private sealed class Call<R>
       implements PendingRequest.Callback<R>,
           BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> {
     private final Target target;
@@ -315,8 +341,8 @@ public final class LeaderRouter {
     private final CompletableFuture<R> future = new CompletableFuture<>();
     private final BiConsumer<@Nullable R, @Nullable Throwable> completion;
 
-    /** The leader that was known at the start of the call. */
-    private final @Nullable PeerId firstAsked = leader.orElse(null);
+    /** The peer for the first attempt, by default the leader that was known at the start. */
+    @Nullable PeerId firstAsked = leader.orElse(null);
 
     /**
      * Creates a call that starts now.
@@ -340,7 +366,7 @@ public final class LeaderRouter {
       this.completion = isDirect ? completing : TraceContext.wrap(completing);
     }
 
-    private void complete(@Nullable R result, @Nullable Throwable failure) {
+    void complete(@Nullable R result, @Nullable Throwable failure) {
       if (limit != null) {
         limit.release();
       }
@@ -348,7 +374,7 @@ public final class LeaderRouter {
     }
 
     /** Converts this call into a request that {@link RequestRetrier} can take over. */
-    private PendingRequest<R> pending() {
+    PendingRequest<R> pending() {
       return new PendingRequest<>(request, target, retry, deadline.nanos(), this);
     }
 
@@ -356,7 +382,7 @@ public final class LeaderRouter {
      * Makes the first attempt to send the request, without acquiring the router's lock. Returns
      * false if the peer cannot be reached or the actor system has terminated.
      */
-    private boolean trySend(PeerId to) {
+    boolean trySend(PeerId to) {
       Executor executor = isDirect ? Runnable::run : clientDispatcher;
       return !registry.hasTerminated()
           && LeaderRouter.this.trySend(to, request, deadline, executor, this);
@@ -373,8 +399,17 @@ public final class LeaderRouter {
         // Hand the failed request to the retrier on another thread. If the leader is in this actor
         // system, this code may run on the leader's thread, which must not wait for the router's
         // lock.
-        clientDispatcher.execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
+        clientDispatcher.execute(() -> update(() -> onFirstFailure(from, status)));
       }
+    }
+
+    /** Runs under the router's lock. */
+    void onFirstFailure(PeerId from, StatusReply<R> status) {
+      retrier.addFailed(pending(), from, status);
+    }
+
+    long deadlineNanos() {
+      return deadline.nanos();
     }
 
     @Override
@@ -417,6 +452,108 @@ public final class LeaderRouter {
           + deadline.timeout().toMillis()
           + " ms. "
           + retrier.whyNotServed();
+    }
+  }
+
+  /**
+   * A linearizable read whose first attempt is an {@link OwnPeerRead}. After any failure of that
+   * attempt, the leader decides. This includes a failure of the query handler, because the leader
+   * may run other code.
+   */
+  private final class OwnPeerCall<R> extends Call<R> {
+    private final ReadMessage<R> message;
+
+    private OwnPeerCall(ReadMessage<R> message, PeerId own, boolean isDirect) {
+      super(
+          Target.LEADER,
+          Retry.IDEMPOTENT,
+          replyTo -> message.create(OwnPeerRead.CONSISTENCY, replyTo),
+          settings.timeout(),
+          reads,
+          isDirect);
+      this.message = message;
+      this.firstAsked = own;
+    }
+
+    @Override
+    PendingRequest<R> pending() {
+      return new PendingRequest<>(
+          replyTo -> message.create(ReadConsistency.linearizable(), replyTo),
+          Target.LEADER,
+          Retry.IDEMPOTENT,
+          deadlineNanos(),
+          this);
+    }
+
+    @Override
+    void onFirstFailure(PeerId from, StatusReply<R> status) {
+      forLinearizableReads.avoid(registry.nanoTime());
+      retrier.add(pending());
+    }
+  }
+
+  /**
+   * A read that is sent to one peer after another until a peer answers it. If the first attempt is
+   * late, the retrier takes over, but the reply to that attempt is still accepted.
+   */
+  private final class AnyPeerCall<R> extends Call<R> implements AttemptWatch.Attempt {
+    private final long resendAtNanos = registry.nanoTime() + settings.resendAfter().toNanos();
+    private final AtomicBoolean isComplete = new AtomicBoolean();
+
+    /** Guarded by the router's lock. */
+    private boolean isRetried;
+
+    private AnyPeerCall(
+        Function<ActorRef<StatusReply<R>>, Request<R>> request, @Nullable PeerId own) {
+      super(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout(), reads, false);
+      this.firstAsked = own;
+    }
+
+    @Override
+    boolean trySend(PeerId to) {
+      var isSent = super.trySend(to);
+      if (isSent) {
+        anyPeerAttempts.add(this);
+      }
+      return isSent;
+    }
+
+    @Override
+    public boolean check() {
+      if (isComplete()) {
+        return true;
+      }
+      var isLate = registry.nanoTime() - resendAtNanos >= 0;
+      if (isLate) {
+        var noReply = new OutcomeUnknown("Peer " + firstAsked + " has not answered yet.");
+        accept(StatusReply.error(noReply), null);
+      }
+      return isLate;
+    }
+
+    @Override
+    void onFirstFailure(PeerId from, StatusReply<R> status) {
+      var error = status.getError();
+      if (!isRetried) {
+        isRetried = true;
+        super.onFirstFailure(from, status);
+      } else if (!(error instanceof NotLeader
+          || error instanceof Overloaded
+          || error instanceof OutcomeUnknown)) {
+        failed(error);
+      }
+    }
+
+    @Override
+    public boolean isComplete() {
+      return isComplete.get();
+    }
+
+    @Override
+    void complete(@Nullable R result, @Nullable Throwable failure) {
+      if (isComplete.compareAndSet(false, true)) {
+        super.complete(result, failure);
+      }
     }
   }
 

@@ -91,6 +91,11 @@ public final class PendingRequest<A> {
     /** Called each time an attempt has been sent. */
     default void sent() {}
 
+    /** Returns true if an attempt outside the retrier has completed the request meanwhile. */
+    default boolean isComplete() {
+      return false;
+    }
+
     void succeeded(A reply);
 
     void failed(Throwable failure);
@@ -218,7 +223,7 @@ public final class PendingRequest<A> {
   }
 
   boolean isPastDeadline(long now) {
-    return timeLeft(now) <= 0;
+    return timeLeft(now) <= 0 || callback.isComplete();
   }
 
   long timeLeft(long now) {
@@ -253,6 +258,7 @@ public final class PendingRequest<A> {
    */
   void sent(PeerId to, long retryAt) {
     asked = Optional.of(to);
+    rotatedTo = asked;
     attempts++;
     unresolvedAttempts++;
     due = retry == Retry.UNTIL_DEADLINE ? retryAt : deadline;

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.follower;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
@@ -8,13 +9,16 @@ import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.ReadReplies;
+import io.pekkoraft.internal.core.raft.protocol.OwnPeerRead;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
+import io.pekkoraft.internal.core.raft.rules.read.FollowerLag;
 import io.pekkoraft.internal.core.raft.rules.read.ReadIndex;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Serves reads on a follower with the read index protocol (thesis §6.4). A follower's state may lag
@@ -24,6 +28,9 @@ import org.apache.pekko.pattern.StatusReply;
  *
  * <p>One request serves all reads that are waiting, and at most one request is in flight. Reads
  * that arrive in the meantime wait for the next request.
+ *
+ * <p>An {@link OwnPeerRead} is served only to save work, so it is sent back to its caller, who then
+ * asks the leader, whenever this follower {@linkplain #isBehind is behind}.
  */
 public final class FollowerReads {
   private final PeerContext context;
@@ -31,7 +38,10 @@ public final class FollowerReads {
   private final Outbox outbox;
   private final ApplierView applier;
   private final ReadReplies replies;
-  private final ReadIndex<ReadRequest<?>> reads = new ReadIndex<>(1);
+  private final FollowerLag lag;
+
+  /** In each list, either all reads are an {@link OwnPeerRead} or none is. */
+  private final ReadIndex<List<ReadRequest<?>>> reads = new ReadIndex<>(1, List::size);
 
   /**
    * The time at which the current read index request was first sent to the leader, in nanoseconds.
@@ -55,34 +65,71 @@ public final class FollowerReads {
     this.outbox = outbox;
     this.applier = applier;
     this.replies = replies;
+    this.lag = new FollowerLag(context.settings().heartbeatInterval().toNanos());
   }
 
   /**
-   * Returns whether this follower may serve the read with a read index from its leader. The
-   * consistency levels {@code Linearizable} and {@code Lease} are excluded, because they are
-   * defined as reads that the leader answers. A client that wants the same guarantee from a
-   * follower uses the level {@code Follower}.
+   * Queues reads until the next read index is available. The levels {@code Lease} and {@code
+   * Linearizable} need the leader, except for an {@link OwnPeerRead}. All reads need another peer
+   * while the group knows this follower under a different incarnation, for example because the
+   * follower has lost its disk.
    *
-   * <p>The result is also false while this follower is aware that the group knows it under a
-   * different incarnation (the random id that a peer chooses when it starts with an empty disk),
-   * for example because the follower has lost its disk.
+   * @return the reads that the caller must redirect to the leader
    */
-  public boolean canServe(ReadRequest<?> read) {
-    return !(read.consistency() instanceof ReadConsistency.Linearizable)
-        && !(read.consistency() instanceof ReadConsistency.Lease)
-        && !state.hasIncarnationMismatch();
+  public List<ReadRequest<?>> add(List<ReadRequest<?>> requests) {
+    if (state.hasIncarnationMismatch()) {
+      return requests;
+    }
+    var isBehind = isBehind();
+    var ofOwnNode = new ArrayList<ReadRequest<?>>(requests.size());
+    var forAnyPeer = new ArrayList<ReadRequest<?>>();
+    var forLeader = new ArrayList<ReadRequest<?>>();
+    for (var read : requests) {
+      if (OwnPeerRead.isMarked(read) && !isBehind) {
+        ofOwnNode.add(read);
+      } else if (read.consistency() instanceof ReadConsistency.Linearizable
+          || read.consistency() instanceof ReadConsistency.Lease) {
+        forLeader.add(read);
+      } else {
+        forAnyPeer.add(read);
+      }
+    }
+    queue(ofOwnNode);
+    queue(forAnyPeer);
+    return forLeader;
+  }
+
+  private void queue(List<ReadRequest<?>> requests) {
+    var admitted = requests.isEmpty() ? requests : replies.admitToWait(requests, reads.size());
+    if (!admitted.isEmpty()) {
+      reads.add(admitted);
+      context.requestFlush();
+    }
   }
 
   /**
-   * Queues a read until the next read index is available, or rejects the read if too many reads are
-   * pending.
+   * Returns true if this follower lacks committed entries, if its handlers have kept entries or
+   * reads waiting for a heartbeat interval, or if its request for a read index is overdue.
    */
-  public void add(ReadRequest<?> read) {
-    if (reads.size() >= context.settings().limits().maxPendingReads()) {
-      replies.refuseAsOverloaded(read);
-    } else if (!replies.refuseIfCommandIsSlow(read)) {
-      reads.add(read);
-      context.requestFlush();
+  private boolean isBehind() {
+    var now = context.nanoTime();
+    return lag.isBehind(state.log().committed(), applier.lastApplied(), now)
+        || replies.hasWaitedSince(now - context.settings().heartbeatInterval().toNanos())
+        || (reads.isRoundInProgress() && replies.isOverdue(firstSentAt));
+  }
+
+  /**
+   * Sends each pending {@link OwnPeerRead} back if this follower is behind. Called after a message
+   * in which the leader has named {@code announced} as committed.
+   */
+  public void checkLag(PeerId leader, LogIndex announced) {
+    lag.update(announced, state.log().committed(), applier.lastApplied(), context.nanoTime());
+    if (isBehind()) {
+      var redirect = new NotLeader(Optional.of(leader));
+      for (var list : reads.remove(it -> OwnPeerRead.isMarked(it.getFirst()))) {
+        ReadReplies.refuseAll(list, redirect);
+      }
+      replies.refuseOwnPeerReads(redirect);
     }
   }
 
@@ -152,6 +199,7 @@ public final class FollowerReads {
     // the request may have been resent and this reply may answer the first copy.
     replies.confirmed(firstSentAt, reply.index());
     reads.confirmed(reply.number(), reply.index());
+    checkLag(reply.from(), reply.index());
     requestIndex(leader);
     answerApplied();
   }
@@ -166,6 +214,6 @@ public final class FollowerReads {
    * that the client should ask instead.
    */
   public void abandon(Optional<PeerId> leader) {
-    reads.abandon(read -> read.replyTo().tell(StatusReply.error(new NotLeader(leader))));
+    reads.abandon(list -> ReadReplies.refuseAll(list, new NotLeader(leader)));
   }
 }

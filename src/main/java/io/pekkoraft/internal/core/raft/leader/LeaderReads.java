@@ -16,8 +16,8 @@ import io.pekkoraft.internal.core.raft.rules.read.LeaderLease;
 import io.pekkoraft.internal.core.raft.rules.read.ReadIndex;
 import io.pekkoraft.internal.core.raft.rules.replication.HeartbeatRounds;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Serves reads on the leader, both for its own clients and for followers that request a read index
@@ -47,8 +47,6 @@ public final class LeaderReads {
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 
-  private static final int READS_PER_HEARTBEAT_CHECK = 64;
-
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
@@ -57,7 +55,7 @@ public final class LeaderReads {
   private final HeartbeatSender heartbeats;
   private final HeartbeatRounds rounds;
   private final LogIndex firstOwnIndex;
-  private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT);
+  private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT, Waiting::count);
   private final LeaderLease lease;
 
   /** True if a follower's {@code ReadIndexRequest} is waiting for the next heartbeat round. */
@@ -66,11 +64,21 @@ public final class LeaderReads {
   /** The number of reads in the last heartbeat round that was started for reads. */
   private int previousRoundReads;
 
-  private sealed interface Waiting {}
+  private sealed interface Waiting {
+    default int count() {
+      return this instanceof ClientReads(var list) ? list.size() : 1;
+    }
+  }
 
-  private record ClientRead(ReadRequest<?> read) implements Waiting {}
+  private record ClientReads(List<ReadRequest<?>> list) implements Waiting {}
 
-  private record FollowerRead(ReadIndexRequest request) implements Waiting {}
+  /**
+   * A follower's request.
+   *
+   * @param index the read index at the arrival of the request. The next round tells the follower
+   *     that this index is committed, whereas it would learn of a later index only afterward
+   */
+  private record FollowerRead(ReadIndexRequest request, LogIndex index) implements Waiting {}
 
   public LeaderReads(
       PeerContext context,
@@ -99,18 +107,6 @@ public final class LeaderReads {
   }
 
   /**
-   * Returns whether the leader should call {@link HeartbeatSender#sendIfOverdue} before it handles
-   * a read. That call keeps heartbeats on time when many reads in the mailbox delay the heartbeat
-   * timer's message. The call costs more than queuing a read for the next round, so the leader
-   * omits the call for most of the linearizable reads that join other reads in the queue.
-   */
-  public boolean needsHeartbeatCheck(ReadConsistency consistency) {
-    return !(consistency instanceof ReadConsistency.Linearizable)
-        || reads.waiting() % READS_PER_HEARTBEAT_CHECK == 0
-        || isFull();
-  }
-
-  /**
    * Returns whether a read with this consistency can be answered at once from the current state,
    * without a heartbeat round. A {@code Lease} read relies on the leader's <em>lease</em>: a period
    * during which a quorum has promised not to elect another leader (thesis §6.4.1).
@@ -120,6 +116,9 @@ public final class LeaderReads {
    *     their promise
    */
   public boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
+    if (consistency instanceof ReadConsistency.Linearizable) {
+      return false;
+    }
     var applied = applier.lastApplied();
     if (consistency instanceof ReadConsistency.AtLeast) {
       return replies.isFreshEnough(consistency);
@@ -150,27 +149,29 @@ public final class LeaderReads {
     }
   }
 
-  /**
-   * Queues a client's read for the next heartbeat round, or rejects the read if too many reads are
-   * pending.
-   */
-  public void add(ReadRequest<?> read) {
-    if (isFull()) {
-      replies.refuseAsOverloaded(read);
-    } else if (!replies.refuseIfCommandIsSlow(read)) {
-      add(new ClientRead(read));
+  /** Queues the reads of clients for the next heartbeat round, or rejects them. */
+  public void add(List<ReadRequest<?>> requests) {
+    var admitted = replies.admitToWait(requests, reads.size());
+    if (!admitted.isEmpty()) {
+      add(new ClientReads(admitted));
     }
   }
 
   /**
    * Queues a follower's request for a read index for the next heartbeat round. If too many reads
-   * are pending, the request is dropped, and the follower resends it later.
+   * are pending, the request is dropped, and the follower resends it later. It is also dropped if
+   * another cluster has taken over, which the follower's node may not know.
    */
   public void onReadIndexRequest(ReadIndexRequest request) {
-    if (!isFull()) {
+    if (!isFull() && !replies.isClusterOutdated()) {
       isFollowerWaiting = true;
-      add(new FollowerRead(request));
+      add(new FollowerRead(request, readIndex()));
     }
+  }
+
+  /** Returns an index that covers every entry that any leader has committed so far (§8). */
+  private LogIndex readIndex() {
+    return state.log().committed().max(firstOwnIndex);
   }
 
   private void add(Waiting read) {
@@ -210,21 +211,19 @@ public final class LeaderReads {
    * Then starts the next round if one is due (see {@link #beginRound}).
    */
   public void answer() {
-    reads.confirmed(rounds.confirmed(), state.log().committed().max(firstOwnIndex));
+    reads.confirmed(rounds.confirmed(), readIndex());
     reads.applied(
         applier.lastApplied(),
         waiting -> {
-          if (waiting instanceof ClientRead read) {
-            replies.answer(read.read());
-          } else if (waiting instanceof FollowerRead read) {
-            reply(read.request());
+          switch (waiting) {
+            case ClientReads(var list) -> replies.answer(list);
+            case FollowerRead(var request, var index) -> reply(request, index);
           }
         });
     beginRound();
   }
 
-  private void reply(ReadIndexRequest request) {
-    var index = applier.lastApplied();
+  private void reply(ReadIndexRequest request, LogIndex index) {
     outbox.sendNow(
         request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
   }
@@ -243,8 +242,8 @@ public final class LeaderReads {
    */
   public void refuse(RaftException reason) {
     reads.abandon(waiting -> {
-      if (waiting instanceof ClientRead read) {
-        read.read().replyTo().tell(StatusReply.error(reason));
+      if (waiting instanceof ClientReads(var list)) {
+        ReadReplies.refuseAll(list, reason);
       }
     });
   }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.peer;
 
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class QueryBatch {
   private final List<ReadRequest<?>> reads;
   private final long waitingSinceNanos;
-  private int taken;
+  private final AtomicInteger taken = new AtomicInteger();
 
   QueryBatch(List<ReadRequest<?>> reads, long waitingSinceNanos) {
     this.reads = reads;
@@ -22,7 +23,12 @@ final class QueryBatch {
     return waitingSinceNanos;
   }
 
-  synchronized @Nullable ReadRequest<?> take() {
-    return taken < reads.size() ? reads.get(taken++) : null;
+  int size() {
+    return reads.size();
+  }
+
+  @Nullable ReadRequest<?> take() {
+    int next = taken.getAndIncrement();
+    return next < reads.size() ? reads.get(next) : null;
   }
 }

@@ -8,6 +8,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.handler.HandlerActor;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.raft.protocol.OwnPeerRead;
 import io.pekkoraft.internal.core.raft.rules.read.ReadFreshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers read requests from this peer's local state, or rejects them with an error.
@@ -85,7 +87,8 @@ public final class ReadReplies {
    * the peer's role, and without contacting a leader.
    */
   public boolean isFreshEnough(ReadConsistency consistency) {
-    return freshness.allows(consistency, applier.lastApplied(), context.nanoTime());
+    return !(consistency instanceof ReadConsistency.Linearizable)
+        && freshness.allows(consistency, applier.lastApplied(), context.nanoTime());
   }
 
   /**
@@ -98,32 +101,74 @@ public final class ReadReplies {
     freshness.confirmed(nanos, index, applier.lastApplied());
   }
 
-  public void answer(ReadRequest<?> read) {
-    if (applier.handlers().isInPlace() || ownQueries.containsKey(read.query().getClass())) {
-      if (admit(read) && reply(read, applier.machineState(), applier.lastApplied())) {
-        context.metrics().read(read.consistency());
+  public void answer(List<ReadRequest<?>> reads) {
+    var isInPlace = applier.handlers().isInPlace();
+    var isStalled = isBatchPending && isOverdue(oldestWaitingSinceNanos());
+    var maxWaiting = context.settings().limits().maxPendingReads();
+    for (var read : reads) {
+      if (isInPlace || ownQueries.containsKey(read.query().getClass())) {
+        if (admit(read, stateRefusal())
+            && reply(read, applier.machineState(), applier.lastApplied())) {
+          context.metrics().read(read.consistency());
+        }
+      } else if (waiting.size() >= maxWaiting) {
+        refuseAsOverloaded(read);
+      } else if (isStalled) {
+        refuseAsStalled(read);
+      } else {
+        if (waiting.isEmpty()) {
+          waitingSinceNanos = context.nanoTime();
+          context.requestFlush(); // The reads that are already in the mailbox join the batch.
+        }
+        waiting.add(read);
       }
-    } else if (waiting.size() >= context.settings().limits().maxPendingReads()) {
-      refuseAsOverloaded(read);
-    } else if (isBatchPending
-        && isOverdue(running.map(QueryBatch::waitingSinceNanos).orElse(waitingSinceNanos))) {
-      refuseAsStalled(read);
-    } else {
-      if (waiting.isEmpty()) {
-        waitingSinceNanos = context.nanoTime();
-        context.requestFlush(); // The reads that are already in the mailbox join the batch.
-      }
-      waiting.add(read);
     }
   }
 
+  private long oldestWaitingSinceNanos() {
+    return running.isPresent() ? running.get().waitingSinceNanos() : waitingSinceNanos;
+  }
+
+  /** Returns whether a read that is still pending has waited for the handlers since that time. */
+  public boolean hasWaitedSince(long nanos) {
+    return isBatchPending && nanos - oldestWaitingSinceNanos() >= 0;
+  }
+
+  /** Rejects each {@link OwnPeerRead} that is not in a batch yet. */
+  public void refuseOwnPeerReads(RaftException reason) {
+    waiting.stream().filter(OwnPeerRead::isMarked).forEach(read -> refuse(read, reason));
+    waiting.removeIf(OwnPeerRead::isMarked);
+  }
+
   /**
-   * Rejects a read that would have to wait for a slow command, and returns whether it has done so.
+   * Returns the reads that may wait for a read index, and rejects the others: those beyond the
+   * limit, and all if they would have to wait for a slow command or the cluster is outdated.
+   *
+   * @param pending the number of reads that are waiting for a read index already
    */
-  public boolean refuseIfCommandIsSlow(ReadRequest<?> read) {
-    var isSlow = applier.monitor().runningCommand().filter(it -> isOverdue(it.startNanos()));
-    isSlow.ifPresent(_ -> refuseAsStalled(read));
-    return isSlow.isPresent();
+  public List<ReadRequest<?>> admitToWait(List<ReadRequest<?>> reads, int pending) {
+    var room = Math.clamp(context.settings().limits().maxPendingReads() - pending, 0, reads.size());
+    var admitted = reads;
+    if (room < reads.size()) {
+      reads.subList(room, reads.size()).forEach(this::refuseAsOverloaded);
+      admitted = reads.subList(0, room);
+    }
+    var outdated = context.whyOutdated();
+    if (outdated.isPresent()) {
+      refuseAll(admitted, new Overloaded(outdated.get()));
+      return List.of();
+    }
+    var command = applier.monitor().runningCommand();
+    if (command.isPresent() && isOverdue(command.get().startNanos())) {
+      admitted.forEach(this::refuseAsStalled);
+      return List.of();
+    }
+    return admitted;
+  }
+
+  /** Returns whether this node knows that another cluster has taken over from its cluster. */
+  public boolean isClusterOutdated() {
+    return context.whyOutdated().isPresent();
   }
 
   /**
@@ -131,7 +176,7 @@ public final class ReadReplies {
    * The peer then rejects further reads, so that a slow query runs only once, and the client learns
    * the cause. The client retries, and still accepts the reply to its first attempt.
    */
-  private boolean isOverdue(long sinceNanos) {
+  public boolean isOverdue(long sinceNanos) {
     return context.manualTime().isEmpty()
         && context.nanoTime() - sinceNanos
             >= context.settings().client().resendAfter().toNanos() / 2;
@@ -152,6 +197,10 @@ public final class ReadReplies {
     read.replyTo().tell(StatusReply.error(reason));
   }
 
+  public static void refuseAll(List<ReadRequest<?>> reads, RaftException reason) {
+    reads.forEach(read -> refuse(read, reason));
+  }
+
   /** Starts a batch with the waiting reads, unless a batch is pending. */
   void flush() {
     if (waiting.isEmpty() || isBatchPending) {
@@ -167,9 +216,10 @@ public final class ReadReplies {
   }
 
   private void startBatch(HandlerActor actor) {
-    waiting.removeIf(read -> !admit(read));
+    var refusal = stateRefusal();
+    waiting.removeIf(read -> !admit(read, refusal));
     var batch = new QueryBatch(waiting, waitingSinceNanos);
-    waiting = new ArrayList<>();
+    waiting = new ArrayList<>(batch.size());
     running = Optional.of(batch);
     // Freezing a state on disk does not block, and keeps it readable while later changes are
     // flushed.
@@ -191,7 +241,7 @@ public final class ReadReplies {
 
   /** Runs in a handler actor. Returns the consistency of each read that has succeeded. */
   private List<ReadConsistency> replyToAll(QueryBatch batch, Object from, LogIndex index) {
-    var answered = new ArrayList<ReadConsistency>();
+    var answered = new ArrayList<ReadConsistency>(batch.size());
     RaftDispatchers.withCallbacksTogether(() -> {
       for (var read = batch.take(); read != null; read = batch.take()) {
         if (reply(read, from, index)) {
@@ -203,16 +253,21 @@ public final class ReadReplies {
     return answered;
   }
 
+  /** Returns the error for all reads if the current state must answer none, and otherwise null. */
+  private @Nullable RaftException stateRefusal() {
+    if (!trust.mayAnswer()) {
+      return new RaftException.NotLeader(trust.refusal(), Optional.empty());
+    }
+    return context.whyOutdated().map(Overloaded::new).orElse(null);
+  }
+
   /** Rejects the read and returns false if the current state must not answer it. */
-  private boolean admit(ReadRequest<?> read) {
+  private boolean admit(ReadRequest<?> read, @Nullable RaftException stateRefusal) {
+    if (stateRefusal != null) {
+      refuse(read, stateRefusal);
+      return false;
+    }
     try {
-      if (!trust.mayAnswer()) {
-        throw new RaftException.NotLeader(trust.refusal(), Optional.empty());
-      }
-      var outdated = context.whyOutdated();
-      if (outdated.isPresent()) {
-        throw new RaftException.Overloaded(outdated.get());
-      }
       requireExistingIndex(read.consistency());
       return true;
     } catch (RaftException failure) {
@@ -293,7 +348,7 @@ public final class ReadReplies {
    * Rejects a read with {@code Overloaded}, because the peer has reached its limit of pending
    * reads.
    */
-  public void refuseAsOverloaded(ReadRequest<?> read) {
+  private void refuseAsOverloaded(ReadRequest<?> read) {
     var max = context.settings().limits().maxPendingReads();
     read.replyTo()
         .tell(

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
@@ -86,6 +87,11 @@ final class Follower extends Role {
   // Log replication (§5.3). The numbered comments follow the rules for AppendEntries in Figure 2.
 
   private void onAppendEntries(AppendEntries request) {
+    appendEntries(request);
+    reads.checkLag(request.from(), request.commitIndex());
+  }
+
+  private void appendEntries(AppendEntries request) {
     // 1. Role.onEnvelope has already rejected the request if it is from an older term (§5.1).
     //
     // Promise not to help elect another leader for the duration of the leader's lease, so that the
@@ -261,6 +267,7 @@ final class Follower extends Role {
     if (!features.forbids(Action.ACKNOWLEDGE)) {
       installer.onInstallSnapshot(request);
     }
+    reads.checkLag(request.from(), request.chunk().meta().position().index());
   }
 
   private void onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
@@ -276,14 +283,9 @@ final class Follower extends Role {
   // Reads from a follower (thesis §6.4).
 
   @Override
-  void onReadThatNeedsLeader(ReadRequest<?> request) {
-    if (leader.isPresent()
-        && reads.canServe(request)
-        && peer.applyRetry().failedEntry().isEmpty()) {
-      reads.add(request);
-    } else {
-      redirect(request);
-    }
+  void onReadsThatNeedLeader(List<ReadRequest<?>> requests) {
+    var canServe = leader.isPresent() && peer.applyRetry().failedEntry().isEmpty();
+    super.onReadsThatNeedLeader(canServe ? reads.add(requests) : requests);
   }
 
   @Override

@@ -21,6 +21,7 @@ import io.pekkoraft.internal.core.raft.leader.Replicator;
 import io.pekkoraft.internal.core.raft.leader.TransferTargets;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
+import io.pekkoraft.internal.core.raft.peer.ReadReplies;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
@@ -99,13 +100,13 @@ final class Leader extends Role {
     return withCommonRules(
         newReceiveBuilder()
             // Figure 2: append commands, replicate and commit them, and send heartbeats.
-            .onMessage(Propose.class, stay(request -> onRequests(List.of(request))))
+            .onMessage(Propose.class, stay(request -> onWrites(List.of(request))))
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, stay(this::onAppendRejected))
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
             .onMessage(FromLeader.class, this::onOtherLeader)
             // Client sessions and reads from followers (thesis §6.3, §6.4).
-            .onMessage(SessionRequest.class, stay(request -> onRequests(List.of(request))))
+            .onMessage(SessionRequest.class, stay(request -> onWrites(List.of(request))))
             .onMessage(ReadIndexRequest.class, stay(reads::onReadIndexRequest))
             // Followers that are far behind (§7).
             .onMessage(JournalRead.class, stay(replicator::onJournalRead))
@@ -167,13 +168,9 @@ final class Leader extends Role {
   // entry to its state machine (§5.3).
 
   @Override
-  void onRequests(List<Request<?>> requests) {
+  void onWrites(List<Request<?>> requests) {
     var acceptsCommands = !features.forbids(Action.ACCEPT_COMMANDS);
     for (var request : requests) {
-      if (request instanceof ReadRequest<?> read) {
-        onRead(read);
-        continue;
-      }
       heartbeats.sendIfOverdue();
       if (!acceptsCommands) {
         redirect(request);
@@ -285,16 +282,18 @@ final class Leader extends Role {
   // Reads (thesis §6.4).
 
   @Override
-  void onRead(ReadRequest<?> request) {
-    if (reads.needsHeartbeatCheck(request.consistency())) {
-      heartbeats.sendIfOverdue();
-    }
-    if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
-      peer.readReplies().answer(request);
-    } else if (commands.admission().isBlockedByEntry()) {
-      request.replyTo().tell(StatusReply.error(commands.admission().cannotApplyError()));
+  void onReads(List<ReadRequest<?>> requests) {
+    heartbeats.sendIfOverdue();
+    var successorMayTakeOver = transfer.successorMayTakeOver();
+    answerIf(requests, request -> reads.isFreshEnough(request.consistency(), successorMayTakeOver));
+  }
+
+  @Override
+  void onReadsThatNeedLeader(List<ReadRequest<?>> requests) {
+    if (commands.admission().isBlockedByEntry()) {
+      ReadReplies.refuseAll(requests, commands.admission().cannotApplyError());
     } else {
-      reads.add(request);
+      reads.add(requests);
     }
   }
 

@@ -35,9 +35,11 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -120,7 +122,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             .onMessage(RetryApply.class, stay(retry -> retryApplying()))
             // Serve the requests of clients.
             .onMessage(RequestBatch.class, stay(batch -> onRequests(batch.requests().take())))
-            .onMessage(ReadRequest.class, stay(this::onRead));
+            .onMessage(ReadRequest.class, stay(request -> onRequests(List.of(request))));
     // The other handlers answer status requests, and redirect clients to the leader.
     return become.otherHandlers().addTo(rules, this).build();
   }
@@ -438,38 +440,64 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   // Clients (§8).
 
-  /** Handles the requests of a {@link RequestBatch}. Only a leader serves more than the reads. */
-  void onRequests(List<Request<?>> requests) {
+  /** Handles the requests of a {@link RequestBatch}, or a single request as a list of one. */
+  final void onRequests(List<Request<?>> requests) {
+    var reads = new ArrayList<ReadRequest<?>>(0);
     for (var request : requests) {
       if (request instanceof ReadRequest<?> read) {
-        onRead(read);
-      } else {
-        redirect(request);
+        reads.ensureCapacity(requests.size());
+        reads.add(read);
       }
     }
+    if (reads.isEmpty()) {
+      onWrites(requests);
+      return;
+    }
+    onReads(reads);
+    if (reads.size() < requests.size()) {
+      onWrites(requests.stream().filter(it -> !(it instanceof ReadRequest)).toList());
+    }
+  }
+
+  /** Handles commands and session requests, which only a leader serves. */
+  void onWrites(List<Request<?>> requests) {
+    requests.forEach(this::redirect);
   }
 
   /**
-   * Answers a read at once if this peer's state is recent enough for the requested consistency, and
-   * otherwise calls {@link #onReadThatNeedsLeader}. A peer that has lost data, or that appears to
-   * run with the wrong data directory, redirects the client instead.
+   * Answers the reads for whose consistency this peer's state is recent enough, and passes the
+   * others to {@link #onReadsThatNeedLeader}. A peer that has lost data, or that appears to run
+   * with the wrong data directory, redirects the clients instead.
    */
-  void onRead(ReadRequest<?> request) {
+  void onReads(List<ReadRequest<?>> requests) {
     if (features.forbids(Action.ANSWER_READS) || become.senderCheck().isExpectedByOtherGroup()) {
-      redirect(request);
-    } else if (peer.readReplies().isFreshEnough(request.consistency())) {
-      peer.readReplies().answer(request);
+      requests.forEach(this::redirect);
     } else {
-      onReadThatNeedsLeader(request);
+      answerIf(requests, request -> peer.readReplies().isFreshEnough(request.consistency()));
+    }
+  }
+
+  /** Answers the reads that are fresh enough, and passes on the others. */
+  final void answerIf(List<ReadRequest<?>> requests, Predicate<ReadRequest<?>> isFreshEnough) {
+    var fresh = new ArrayList<ReadRequest<?>>();
+    var others = new ArrayList<ReadRequest<?>>(requests.size());
+    for (var request : requests) {
+      (isFreshEnough.test(request) ? fresh : others).add(request);
+    }
+    if (!fresh.isEmpty()) {
+      peer.readReplies().answer(fresh);
+    }
+    if (!others.isEmpty()) {
+      onReadsThatNeedLeader(others);
     }
   }
 
   /**
-   * Handles a read that this peer cannot answer without contacting a leader. By default, the client
-   * is redirected to the leader.
+   * Handles reads that this peer cannot answer without contacting a leader. By default, the clients
+   * are redirected to the leader.
    */
-  void onReadThatNeedsLeader(ReadRequest<?> request) {
-    redirect(request);
+  void onReadsThatNeedLeader(List<ReadRequest<?>> requests) {
+    requests.forEach(this::redirect);
   }
 
   /**

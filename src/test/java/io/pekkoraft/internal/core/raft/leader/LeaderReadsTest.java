@@ -10,18 +10,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.core.raft.protocol.RequestBatch;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
+import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
+import io.pekkoraft.protocol.ClientMessage.Propose;
+import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
+import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -215,5 +225,67 @@ class LeaderReadsTest {
     leader.receives(inRound(1, accepted(P2, 1)));
     assertThat(leader.sentTo(P3, ReadIndexReply.class))
         .containsExactly(new ReadIndexReply(P1, Term.of(1), 7, LogIndex.of(1)));
+  }
+
+  @Test
+  @DisplayName("a follower's read index is the commit index that the confirming round has carried")
+  void readIndexAtArrival() {
+    var leader = leader("");
+    leader.receivesProposal("x");
+    leader.receives(accepted(P2, 2));
+    leader.receivesProposal("y");
+    leader.receives(new ReadIndexRequest(P3, Term.of(1), 7));
+    leader.receives(inRound(1, accepted(P2, 3)));
+
+    assertThat(leader.sentTo(P3, AppendEntries.class).getLast().commitIndex())
+        .isEqualTo(LogIndex.of(2));
+    assertThat(leader.sentTo(P3, ReadIndexReply.class))
+        .containsExactly(new ReadIndexReply(P1, Term.of(1), 7, LogIndex.of(2)));
+  }
+
+  @Test
+  @DisplayName("a follower's read index covers the entries of earlier leaders")
+  void readIndexOfNewLeader() {
+    var leader = given().inTerm(1).withEntriesOfTerms(1, 1).leader();
+    leader.receives(new ReadIndexRequest(P3, leader.term(), 7));
+    leader.receives(inRound(1, accepted(P2, leader.term(), 3)));
+
+    assertThat(leader.sentTo(P3, ReadIndexReply.class))
+        .extracting(ReadIndexReply::index)
+        .containsExactly(LogIndex.of(3));
+  }
+
+  @Test
+  @DisplayName("the leader of a cluster that a standby has replaced gives out no read index")
+  void outdatedCluster() {
+    var leader = given().inOutdatedCluster().replicatingLeader();
+    leader.receives(new ReadIndexRequest(P3, Term.of(1), 7));
+    leader.heartbeats();
+    leader.receives(inRound(1, accepted(P2, 1)));
+
+    assertThat(leader.sentTo(P3, ReadIndexReply.class)).isEmpty();
+    assertThat(leader.receivesRead("?").receiveMessage().getError())
+        .hasMessageContaining("standby");
+  }
+
+  @Test
+  @DisplayName("the reads of a batch share a round, and each counts toward the limit")
+  void batch() {
+    var leader = leader("reads.max-pending = 3");
+    var mailbox = new ArrayList<RaftMessage>();
+    var batcher = new MessageBatcher<Request<?>>(batch -> mailbox.add(new RequestBatch(batch)));
+    var replies = Stream.generate(TestInbox::<StatusReply<String>>create).limit(5).toList();
+    batcher.tell(new Propose<>(new Text("x"), replies.getLast().getRef()));
+    replies.subList(0, 4).forEach(it -> batcher.tell(new Read<>(new Text("?"), it.getRef())));
+    leader.receives(mailbox.getFirst());
+
+    assertThat(replies.get(3).receiveMessage().getError()).isInstanceOf(Overloaded.class);
+    assertThat(leader.receivesRead("?").receiveMessage().getError()).isInstanceOf(Overloaded.class);
+    assertThat(replies).noneMatch(TestInbox::hasMessages);
+    leader.receives(inRound(1, accepted(P2, 2)));
+    for (var i : List.of(0, 1, 2, 4)) {
+      assertThat(replies.get(i).receiveMessage().getValue()).isEqualTo("x");
+    }
+    assertThat(leader.receivesRead("?").hasMessages()).isFalse();
   }
 }

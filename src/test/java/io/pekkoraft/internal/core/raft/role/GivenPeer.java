@@ -67,6 +67,7 @@ public final class GivenPeer {
   private MemoryBudget memory = MemoryBudget.unlimited();
   private Optional<ManualTimePeers> manualTime = Optional.empty();
   private Optional<String> whyClosed = Optional.empty();
+  private Optional<String> whyOutdated = Optional.empty();
   private boolean diskStalled;
   private long journalLoss;
   private boolean isSnapshotLost;
@@ -151,6 +152,11 @@ public final class GivenPeer {
   /** The peer's node is closed for writes, as after {@code ctl close}. */
   public GivenPeer closedForWrites() {
     whyClosed = Optional.of("An operator has closed the cluster for writes.");
+    return this;
+  }
+
+  public GivenPeer inOutdatedCluster() {
+    whyOutdated = Optional.of("A standby has taken over.");
     return this;
   }
 
@@ -284,7 +290,7 @@ public final class GivenPeer {
             failureDetector,
             memory,
             () -> whyClosed,
-            Optional::empty,
+            () -> whyOutdated,
             manualTime,
             HandlerMode.IN_PLACE));
   }

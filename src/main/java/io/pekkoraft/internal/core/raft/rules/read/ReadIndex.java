@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 
 /**
  * Tracks the pending reads of the ReadIndex protocol, which provides linearizable reads without
@@ -21,7 +23,7 @@ import java.util.function.Consumer;
  *
  * <p>All reads that arrive between the starts of two consecutive rounds share the later round.
  *
- * @param <T> the type of a read
+ * @param <T> the type of a read, or of a list of reads that have arrived together
  */
 public final class ReadIndex<T> {
   /**
@@ -32,11 +34,13 @@ public final class ReadIndex<T> {
   static final int READS_PER_EXTRA_ROUND = 64;
 
   private final int maxRounds;
+  private final ToIntFunction<T> countOf;
   private final Deque<Round<T>> rounds = new ArrayDeque<>();
   private final Deque<Confirmed<T>> confirmed = new ArrayDeque<>();
   private List<T> waiting = new ArrayList<>();
   private long lastRound;
   private int size;
+  private int waitingCount;
 
   private record Round<T>(long number, List<T> reads) {}
 
@@ -46,8 +50,10 @@ public final class ReadIndex<T> {
    * Creates an instance without pending reads.
    *
    * @param maxRounds the maximum number of rounds that may be in progress at the same time
+   * @param countOf returns the number of reads in an element
    */
-  public ReadIndex(int maxRounds) {
+  public ReadIndex(int maxRounds, ToIntFunction<T> countOf) {
+    this.countOf = countOf;
     this.maxRounds = maxRounds;
   }
 
@@ -58,12 +64,14 @@ public final class ReadIndex<T> {
 
   /** The number of reads that wait for the next round. */
   public int waiting() {
-    return waiting.size();
+    return waitingCount;
   }
 
   public void add(T read) {
     waiting.add(read);
-    size++;
+    var count = countOf.applyAsInt(read);
+    waitingCount += count;
+    size += count;
   }
 
   /**
@@ -74,7 +82,7 @@ public final class ReadIndex<T> {
   public boolean needsRound() {
     return rounds.isEmpty()
         ? !waiting.isEmpty()
-        : waiting.size() >= READS_PER_EXTRA_ROUND && rounds.size() < maxRounds;
+        : waitingCount >= READS_PER_EXTRA_ROUND && rounds.size() < maxRounds;
   }
 
   public boolean isRoundInProgress() {
@@ -101,6 +109,7 @@ public final class ReadIndex<T> {
     lastRound = number;
     rounds.addLast(new Round<>(number, waiting));
     waiting = new ArrayList<>();
+    waitingCount = 0;
   }
 
   /**
@@ -121,10 +130,23 @@ public final class ReadIndex<T> {
    */
   public void applied(LogIndex index, Consumer<T> answer) {
     while (!confirmed.isEmpty() && index.isAtLeast(confirmed.peekFirst().index())) {
-      var reads = confirmed.removeFirst().reads();
-      size -= reads.size();
-      reads.forEach(answer);
+      for (var read : confirmed.removeFirst().reads()) {
+        size -= countOf.applyAsInt(read);
+        answer.accept(read);
+      }
     }
+  }
+
+  /** Removes and returns the pending reads that match {@code filter}. All rounds continue. */
+  public List<T> remove(Predicate<T> filter) {
+    var removed = new ArrayList<T>();
+    Predicate<T> collect = read -> filter.test(read) && removed.add(read);
+    confirmed.forEach(batch -> batch.reads().removeIf(collect));
+    rounds.forEach(round -> round.reads().removeIf(collect));
+    waiting.removeIf(collect);
+    waitingCount = waiting.stream().mapToInt(countOf).sum();
+    size -= removed.stream().mapToInt(countOf).sum();
+    return removed;
   }
 
   /**
@@ -138,6 +160,7 @@ public final class ReadIndex<T> {
     confirmed.clear();
     rounds.clear();
     waiting = new ArrayList<>();
+    waitingCount = 0;
     size = 0;
   }
 }

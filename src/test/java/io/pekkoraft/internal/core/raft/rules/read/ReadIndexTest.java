@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReadIndexTest {
   private static final int MAX_ROUNDS = 2;
 
-  private final ReadIndex<String> reads = new ReadIndex<>(MAX_ROUNDS);
+  private final ReadIndex<String> reads = new ReadIndex<>(MAX_ROUNDS, _ -> 1);
   private final List<String> answered = new ArrayList<>();
 
   private void applied(long index) {
@@ -115,5 +115,21 @@ class ReadIndexTest {
     assertThat(refused).containsExactlyInAnyOrder("a", "b", "c", "d");
     assertThat(reads.size()).isZero();
     assertThat(reads.needsRound()).isFalse();
+  }
+
+  @Test
+  @DisplayName("removed reads are no longer counted or answered, and the others keep their round")
+  void remove() {
+    var lists = new ReadIndex<String>(1, String::length);
+    List.of("aa", "b").forEach(lists::add);
+    lists.begin(1);
+    List.of("aaa", "bb").forEach(lists::add);
+
+    assertThat(lists.remove(it -> it.startsWith("a"))).containsExactly("aa", "aaa");
+    assertThat(lists.size()).isEqualTo(3);
+    assertThat(lists.waiting()).isEqualTo(2);
+    lists.confirmed(1, LogIndex.ZERO);
+    lists.applied(LogIndex.ZERO, answered::add);
+    assertThat(answered).containsExactly("b");
   }
 }
