@@ -20,11 +20,12 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.LoggerFactory;
 
 /**
- * The two actors in which one start of a peer calls its state machine: one for the commands and
- * everything else that needs the current state, and one for queries of an immutable state.
+ * The actors in which one start of a peer calls the application's code: one for the commands and
+ * everything else that needs the current state, one for queries of an immutable state, and one for
+ * checks that need no state and must not wait for a handler.
  *
  * <p>They are system actors, because a parent cannot stop while a child is blocked. The peer has a
- * third actor as its child, which delays the peer's stop by a bounded time: it lets a running
+ * further actor as its child, which delays the peer's stop by a bounded time: it lets a running
  * handler finish, then interrupts it, and finally gives up. The next start of the same peer calls
  * its state machine only after these actors have stopped, because the two state machines may share
  * files or other resources.
@@ -41,6 +42,7 @@ public final class HandlerActors {
   private final Consumer<Runnable> tellPeer;
   private final HandlerActor commands;
   private final HandlerActor queries;
+  private final HandlerActor checks;
   private volatile boolean isCancelled;
   private CompletableFuture<Void> predecessor = CompletableFuture.completedFuture(null);
 
@@ -60,6 +62,7 @@ public final class HandlerActors {
     // Names that start with "raft-" could collide with those of the groups' guardians.
     this.commands = newActor("pekko-raft-commands-");
     this.queries = newActor("pekko-raft-queries-");
+    this.checks = newActor("pekko-raft-checks-");
   }
 
   /**
@@ -112,7 +115,7 @@ public final class HandlerActors {
 
   private void stop(CompletableFuture<Void> terminated) {
     cancel();
-    var own = CompletableFuture.allOf(commands.stop(), queries.stop());
+    var own = CompletableFuture.allOf(commands.stop(), queries.stop(), checks.stop());
     var _ = CompletableFuture.allOf(own, predecessor).thenRun(() -> terminated.complete(null));
     // The simulator has one thread, so no job is running, and waiting would be a deadlock.
     boolean isSimulated = system.settings().setup().get(SystemClock.Provided.class).isPresent();
@@ -121,6 +124,7 @@ public final class HandlerActors {
     }
     commands.interrupt();
     queries.interrupt();
+    checks.interrupt();
     if (!completesWithin(own, TIME_AFTER_INTERRUPT)) {
       LoggerFactory.getLogger(HandlerActors.class)
           .warn(
@@ -152,6 +156,10 @@ public final class HandlerActors {
 
   public HandlerActor queries() {
     return queries;
+  }
+
+  public HandlerActor checks() {
+    return checks;
   }
 
   /** Returns whether a handler of an earlier start of the peer is still running. */
