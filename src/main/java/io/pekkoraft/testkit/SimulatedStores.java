@@ -34,6 +34,7 @@ final class SimulatedStores implements StateStorage {
   private @Nullable SnapshotStorage exports;
   private Faults faults = certainly -> certainly;
   private boolean failsNextSync;
+  private boolean failsNextOpen;
   private boolean isCorrupted;
   private volatile long freeBytes = DISK_BYTES;
 
@@ -63,6 +64,10 @@ final class SimulatedStores implements StateStorage {
 
   void failNextSync() {
     failsNextSync = true;
+  }
+
+  void failNextOpen() {
+    failsNextOpen = true;
   }
 
   /** Sets the free space that the disk reports. Writes succeed regardless. */
@@ -110,7 +115,11 @@ final class SimulatedStores implements StateStorage {
   }
 
   @Override
-  public synchronized KeyValueStore open(String name, KeyValueStore.Opener opener) {
+  public synchronized KeyValueStore open(String name, KeyValueStore.Opener opener)
+      throws IOException {
+    boolean fails = failsNextOpen;
+    failsNextOpen = false;
+    Store.failIf(fails);
     return new Store(directories.computeIfAbsent(name, _ -> new Directory()));
   }
 

@@ -26,7 +26,7 @@ final class DiskStateMutants {
             ONCE,
             Scenario.STORE_AHEAD,
             edit(
-                SNAPSHOTS,
+                "ReferencedStore",
                 "throw new Superseded(store.orElseThrow(), flushed.get());",
                 "return LayeredMap.of(store.orElseThrow().content(), flushed.get().sum());")),
         mutant(
@@ -61,7 +61,7 @@ final class DiskStateMutants {
             LOSS,
             Scenario.LOST_STORE,
             edit(
-                SNAPSHOTS,
+                "ReferencedStore",
                 "!position.equals(meta.position()) || !flushed.get().sum().equals(reference.sum())",
                 "false")),
         mutant(

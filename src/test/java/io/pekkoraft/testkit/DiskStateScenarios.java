@@ -295,6 +295,30 @@ public final class DiskStateScenarios {
         });
   }
 
+  /** An outage of shared storage fails the scrub of all peers, and then their first restart. */
+  public static void outageOfAllStores(long seed) {
+    simulation(seed)
+        .settings("event-store.scrub.interval = 5s")
+        .run(cluster -> {
+          add(cluster, "a", 1);
+          for (var peer : cluster.peers()) {
+            storesOf(cluster, peer).corrupt(new byte[] {1, 'a'}, new byte[] {'9'});
+          }
+          add(cluster, "b", 2);
+          takeSnapshots(cluster);
+          cluster.runFor(Duration.ofSeconds(6));
+          for (var peer : cluster.peers()) {
+            storesOf(cluster, peer).corrupt(new byte[] {1, 'a'}, new byte[] {'1'});
+            storesOf(cluster, peer).failNextOpen();
+            cluster.start(peer);
+          }
+          cluster.runFor(SETTLE);
+          assertThat(cluster.running()).as("peers that have given up their state").isEmpty();
+          cluster.peers().forEach(cluster::start);
+          assertSumEverywhere(cluster, 3);
+        });
+  }
+
   /** A leader's store is corrupt, which an export shows long before the next pass of the scrub. */
   public static void corruptExport(long seed) {
     simulation(seed)

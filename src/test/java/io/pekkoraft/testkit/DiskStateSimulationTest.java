@@ -86,6 +86,12 @@ class DiskStateSimulationTest {
   }
 
   @Test
+  @DisplayName("a suspect store that can't be opened is tried again, so an outage needs no repair")
+  void outageOfAllStores() {
+    overSeeds(1, DiskStateScenarios::outageOfAllStores);
+  }
+
+  @Test
   @DisplayName("a failed export starts the scrub at once, so a corrupt leader is replaced")
   void corruptExport() {
     overSeeds(1, DiskStateScenarios::corruptExport);

@@ -2,13 +2,12 @@ package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.disk.DiskFormat;
 import io.pekkoraft.internal.core.common.disk.LayeredMap;
 import io.pekkoraft.internal.core.common.disk.MapStream;
-import io.pekkoraft.internal.core.common.disk.StoreLayout;
 import io.pekkoraft.internal.core.common.files.FreeSpace;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.persistence.ReferencedStore.Superseded;
 import io.pekkoraft.internal.core.raft.persistence.StoreDirectories.Store;
 import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Metadata;
 import io.pekkoraft.internal.core.raft.persistence.StoreRecords.Reference;
@@ -71,17 +70,6 @@ final class StoredSnapshots implements StateSnapshots {
 
   /** After a failed flush, a later sync could succeed although the store has lost data. */
   private boolean hasFailed;
-
-  /** Ends the reading of a snapshot whose store holds a later one. */
-  private static final class Superseded extends IOException {
-    final transient Store store;
-    final transient StoreLayout.Flushed flushed;
-
-    Superseded(Store store, StoreLayout.Flushed flushed) {
-      this.store = store;
-      this.flushed = flushed;
-    }
-  }
 
   StoredSnapshots(
       DiskFormat<Object> format,
@@ -248,7 +236,11 @@ final class StoredSnapshots implements StateSnapshots {
     var data = new DataInputStream(in);
     byte[] magic = data.readNBytes(Integer.BYTES);
     return switch (magic.length < Integer.BYTES ? 0 : ByteBuffer.wrap(magic).getInt()) {
-      case Reference.MAGIC -> open(meta, Reference.readFrom(data));
+      case Reference.MAGIC -> {
+        Reference reference = Reference.readFrom(data);
+        storeNumbers.put(meta.id(), reference.store());
+        yield new ReferencedStore(stores, reference).open(meta, environment.cancellationFlag());
+      }
       case MapStream.MAGIC ->
           stores.importFrom(data, ConfigurationFormat.groupOf(meta.configuration()));
       default ->
@@ -257,78 +249,6 @@ final class StoredSnapshots implements StateSnapshots {
                   + " can't switch to a DiskStateMachine. Run the former state machine, and copy"
                   + " its data to a new group.");
     };
-  }
-
-  private LayeredMap open(SnapshotMeta meta, Reference reference) throws IOException {
-    storeNumbers.put(meta.id(), reference.store());
-    String location = stores.locationOf(reference.store());
-    Optional<Store> store;
-    Optional<StoreLayout.Flushed> flushed;
-    boolean isSuspect = stores.isSuspect(reference.store());
-    try {
-      store = stores.openExisting(reference.store(), reference.creator());
-      flushed = store.isEmpty() ? Optional.empty() : store.get().content().flushed();
-      if (isSuspect && flushed.isPresent()) {
-        StoreScrub.verify(store.orElseThrow().content(), environment.cancellationFlag());
-        stores.setSuspect(reference.store(), false);
-      }
-    } catch (IOException e) {
-      if (isSuspect) {
-        throw lost(
-            reference,
-            "is corrupt. "
-                + e.getMessage()
-                + " To use it nevertheless, delete the directory "
-                + StoreDirectories.markOf(reference.store())
-                + " next to it, and set pekko-raft."
-                + StoreScrub.INTERVAL
-                + " = off");
-      }
-      throw new DiskState.Unavailable(
-          "The state in "
-              + location
-              + " can't be opened. If it is corrupt and another peer is intact, delete that"
-              + " directory. "
-              + e.getMessage(),
-          e);
-    }
-    if (flushed.isEmpty()) {
-      throw lost(reference, "is missing, or its last batch was not written atomically");
-    }
-    var metadata = Metadata.decode(flushed.get().metadata());
-    requireCreator(metadata.creator(), reference, location);
-    LogPosition position = metadata.position();
-    if (position.index().isAfter(meta.position().index())) {
-      throw new Superseded(store.orElseThrow(), flushed.get());
-    }
-    if (!position.equals(meta.position()) || !flushed.get().sum().equals(reference.sum())) {
-      throw lost(
-          reference,
-          "is that of "
-              + position
-              + " and does not match the snapshot. The directory is an old copy, or"
-              + " DiskStore.sync is not durable");
-    }
-    return LayeredMap.of(store.orElseThrow().content(), reference.sum());
-  }
-
-  private static void requireCreator(GroupId creator, Reference reference, String location) {
-    if (!creator.equals(reference.creator())) {
-      throw new DiskState.Unavailable(
-          "The state in "
-              + location
-              + " belongs to the group with the id "
-              + creator
-              + ", not "
-              + reference.creator()
-              + ". Put this peer's directory back, or move the other one away.");
-    }
-  }
-
-  private IOException lost(Reference reference, String problem) throws IOException {
-    stores.close(reference.store());
-    return new IOException(
-        "The state in " + stores.locationOf(reference.store()) + " " + problem + ".");
   }
 
   // Background work.
