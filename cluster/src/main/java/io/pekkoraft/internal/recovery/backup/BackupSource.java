@@ -130,7 +130,13 @@ public final class BackupSource implements BackupContent {
             () -> source.takeSnapshots(scope.isPresent(), search), RaftDispatchers.clients(system))
         .thenCompose(done -> source.awaitPlacement(scope))
         .thenCompose(done -> isForArchive ? search.findForArchive() : search.find(isCancelled))
-        .thenCompose(source::fetchPlainGroups)
+        .thenComposeAsync(
+            hosts -> {
+              // The search may have waited until the application spawned a group on this node.
+              source.takeNewPlainGroups(search);
+              return source.fetchPlainGroups(hosts);
+            },
+            RaftDispatchers.clients(system))
         .thenRun(() -> source.silentNodes = search.silentNodes())
         .thenCompose(done ->
             scope
@@ -177,16 +183,21 @@ public final class BackupSource implements BackupContent {
    * groups.
    */
   private void takeSnapshots(boolean hasPlacement, PlainGroupSearch search) {
-    var local = new LocalSnapshots(system);
-    var names = local.groups();
+    var names = new LocalSnapshots(system).groups();
     if (!hasPlacement && (names.contains(PlacementTable.GROUP) || hasPlacedData())) {
       throw new IllegalStateException(
           "This node has an event store or machine groups, but has not started them yet.");
     } else if (!hasPlacement && names.isEmpty()) {
       throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
+    takeNewPlainGroups(search);
+  }
+
+  private void takeNewPlainGroups(PlainGroupSearch search) {
+    var local = new LocalSnapshots(system);
+    var taken = plainGroups.stream().map(BackupManifest.PlainGroup::name).toList();
     plainGroups(system).stream()
-        .filter(search::isWanted)
+        .filter(name -> search.isWanted(name) && !taken.contains(name))
         .forEach(name -> takeSnapshot(local, name));
   }
 

@@ -133,6 +133,28 @@ class PlainGroupBackupTest {
   }
 
   @Test
+  @DisplayName("a backup without remoting includes a group for whose start it has waited")
+  void spawnedDuringBackup() throws Exception {
+    var config =
+        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.resolve("a").toString()))
+            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.load());
+    var system = ActorSystem.<Void>create(Behaviors.empty(), "sums", config);
+    systems.add(system);
+    var early = RaftGroup.spawn(system, "early", PeerId.setOf("p1"), SumMachine::new);
+    var late = RaftGroup.spawn(system, "late", PeerId.setOf("p1"), SumMachine::new);
+    await(early.propose(new SumMachine.Add(1)));
+    await(late.propose(new SumMachine.Add(1)));
+    await(late.stop());
+
+    var backup = Backups.of(system).create(directory.resolve("backup"));
+    awaitValue(() -> await(early.admin().leader()).orElseThrow().snapshotBytes(), it -> it > 0);
+    RaftGroup.spawn(system, "late", PeerId.setOf("p1"), SumMachine::new);
+
+    assertThat(await(backup).plainGroups()).containsExactly("early", "late");
+  }
+
+  @Test
   @DisplayName("a node that has an event store, but has only started a plain group, refuses")
   void storeNotStarted() throws Exception {
     await(start("a").get(0).propose(new SumMachine.Add(1)));
