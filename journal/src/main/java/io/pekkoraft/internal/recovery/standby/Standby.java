@@ -78,6 +78,8 @@ public final class Standby implements BackgroundJob {
   private static final Duration SNAPSHOT_INTERVAL_WHILE_BEHIND = Duration.ofMinutes(1);
   private static final Duration DEFAULT_ERASE_WITHIN = Duration.ofDays(7);
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
+  private static final String NO_SNAPSHOTS =
+      "This node has no snapshots of the application's groups yet, and can't be promoted.";
   private static final String KEPT_DAMAGE =
       "This node's copy is damaged, and can't be promoted. Its files are kept, because the archive"
           + " can't replace them. If they are the last copy, save them. Deleted and erased data"
@@ -147,7 +149,7 @@ public final class Standby implements BackgroundJob {
   private CompletableFuture<Void> rehearsal = CompletableFuture.completedFuture(null);
 
   /**
-   * A description of corrupt files on this node, or empty if no corruption is known. The node's
+   * A description of corrupt or missing files on this node, or empty if none are known. The node's
    * reports include the description until the data has been loaded again.
    */
   private Optional<String> damage = Optional.empty();
@@ -758,13 +760,15 @@ public final class Standby implements BackgroundJob {
   /**
    * Does the work of {@link #keepSnapshots} for a node that may never rest at the end of the
    * archive. The newest snapshots would be ahead of such a node's events, so the node copies those
-   * that belong to its own cut.
+   * that belong to its own cut. It repeats a failed attempt only after the interval, because each
+   * failure also pauses the segments.
    */
   private void keepSnapshotsWhileBehind(ArchiveCut cut) {
-    if (directory.snapshots().isEmpty()
-        || busyWithoutSnapshots.hasPassed(SNAPSHOT_INTERVAL_WHILE_BEHIND)) {
+    var isFirstAttempt = directory.snapshots().isEmpty() && damage.isEmpty();
+    if (isFirstAttempt || busyWithoutSnapshots.hasPassed(SNAPSHOT_INTERVAL_WHILE_BEHIND)) {
       busyWithoutSnapshots.restart();
       forgetSnapshotCheck();
+      damage = isFirstAttempt ? Optional.of(NO_SNAPSHOTS) : damage;
       followed().snapshotsAt(cut).ifPresent(directory::keep);
       damage = damage.filter(it -> directory.snapshots().isEmpty());
     }

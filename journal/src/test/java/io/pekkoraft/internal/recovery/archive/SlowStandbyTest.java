@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -84,6 +85,33 @@ class SlowStandbyTest extends StandbyFixture {
     }
 
     assertThat(standby().problems(Optional.of(Duration.ofSeconds(2)))).isEmpty();
+  }
+
+  @Test
+  @DisplayName("snapshots that can't be copied are reported, and do not hold up the segments")
+  void unreadableSnapshots() {
+    store.hook =
+        () -> {
+          if (isIn("keepSnapshotsWhileBehind")) {
+            throw store.failure("", new IOException("access denied"));
+          }
+        };
+    storeMachines();
+    var node = begin();
+    outrun(node, () -> states().equals(List.of("stalled")));
+
+    cluster.step(Duration.ofSeconds(1));
+    node.step();
+    node.step();
+    assertThat(states()).containsExactly("following");
+    assertThat(standby().toString()).contains("has no snapshots");
+
+    node.work();
+    assertThat(standby().problems(Optional.empty())).isEmpty();
+    stopCluster();
+    promote(/* isForced= */ true);
+    work();
+    node.assertHas(content());
   }
 
   @Test
