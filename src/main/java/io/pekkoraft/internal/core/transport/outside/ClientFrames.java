@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
  * nodes, so a client has no way to express a message of a peer or an operator.
  *
  * <pre>
- * frame   := length (4 bytes), CRC-32C of the rest (4), type (1), content
+ * frame   := length (4 bytes), its complement (4), CRC-32C of the rest (4), type (1), content
  * text    := length (2), UTF-8
  * header  := request number (8), group id (8), timeout in ms (4), peer (text)
  *
@@ -51,7 +51,13 @@ final class ClientFrames {
   static final byte REPLY = 68;
   static final byte BUSY = 69;
 
-  static final int HEADER_BYTES = 9;
+  /**
+   * The length and its complement, which the length does not count. The checksum cannot protect the
+   * length: a reader would wait for the end of the frame, and take all later frames as its content.
+   */
+  static final int PREFIX_BYTES = 2 * Integer.BYTES;
+
+  static final int HEADER_BYTES = PREFIX_BYTES + Integer.BYTES + 1;
 
   /** Room for everything in a frame except a command or a query, and for a poll with its key. */
   static final int MAX_OVERHEAD_BYTES = 4000;
@@ -154,7 +160,8 @@ final class ClientFrames {
 
   static ByteBuffer begin(byte type, int contentBytes) {
     var size = HEADER_BYTES + contentBytes;
-    return ByteBuffer.allocate(size).putInt(size - Integer.BYTES).putInt(0).put(type);
+    var length = size - PREFIX_BYTES;
+    return ByteBuffer.allocate(size).putInt(length).putInt(~length).putInt(0).put(type);
   }
 
   static ByteBuffer finish(ByteBuffer frame, Bytes rest) {
@@ -163,7 +170,9 @@ final class ClientFrames {
   }
 
   private static ByteBuffer finish(ByteBuffer frame) {
-    return frame.putInt(Integer.BYTES, checksum(frame.position(2 * Integer.BYTES))).rewind();
+    return frame
+        .putInt(PREFIX_BYTES, checksum(frame.position(PREFIX_BYTES + Integer.BYTES)))
+        .rewind();
   }
 
   /** Returns the checksum of the remaining bytes, without consuming them. */

@@ -14,7 +14,7 @@ final class FrameReader {
   private final IntSupplier maxFrameBytes;
   private final ByteBudget.Share memory;
   private final Handler handler;
-  private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
+  private final ByteBuffer prefix = ByteBuffer.allocate(ClientFrames.PREFIX_BYTES);
   private @Nullable ByteBuffer incomplete;
 
   @FunctionalInterface
@@ -38,8 +38,8 @@ final class FrameReader {
     while (bytes.hasRemaining()) {
       var frame = incomplete;
       if (frame == null) {
-        if (fill(length, bytes)) {
-          begin(length.clear().getInt(0), bytes);
+        if (fill(prefix, bytes)) {
+          begin(readLength(), bytes);
         }
       } else if (fill(frame, bytes)) {
         discard();
@@ -48,9 +48,17 @@ final class FrameReader {
     }
   }
 
+  private int readLength() throws ProtocolException {
+    var length = prefix.clear().getInt(0);
+    if (prefix.getInt(Integer.BYTES) != ~length) {
+      throw new ProtocolException("A frame has no valid length.");
+    }
+    return length;
+  }
+
   private void begin(int size, ByteBuffer bytes) throws ProtocolException {
     var max = maxFrameBytes.getAsInt();
-    if (size < ClientFrames.HEADER_BYTES - Integer.BYTES || size > max) {
+    if (size < ClientFrames.HEADER_BYTES - ClientFrames.PREFIX_BYTES || size > max) {
       throw new ProtocolException(
           "A frame has " + Integer.toUnsignedString(size) + " bytes; the limit is " + max + ".");
     }

@@ -150,7 +150,7 @@ class ClientFloodTest {
   }
 
   private static byte[] length(int size) {
-    return ByteBuffer.allocate(Integer.BYTES).putInt(size).array();
+    return RawFrames.prefix(size).array();
   }
 
   @Test
@@ -160,7 +160,7 @@ class ClientFloodTest {
     connect().send(RawClient.PREAMBLE).send(length(1 << 20)).awaitClose();
     connect().send(new byte[] {(byte) 0xC2, 22, 3, 1}).awaitClose();
     var corrupt = ClientFrames.ping().array();
-    corrupt[5] ^= 1;
+    corrupt[ClientFrames.PREFIX_BYTES] ^= 1;
     // The types 0 and 101 are the hello and the AppendEntries of a node.
     var ofNode = List.of(0, 1, 101).stream().map(it -> RawFrames.of(it.byteValue(), new byte[64]));
     var frames = new ArrayList<>(List.of(length(Integer.MAX_VALUE), length(-1), corrupt));
@@ -195,7 +195,7 @@ class ClientFloodTest {
   @Test
   @DisplayName("many clients that stop in the middle of large frames do not fill the heap")
   void incompleteFrames() throws IOException {
-    var incomplete = ByteBuffer.allocate(120_000).putInt(130_000).array();
+    var incomplete = ByteBuffer.allocate(120_000).put(length(130_000)).array();
     for (var i = 0; i < 900; i++) {
       var socket = connect();
       socket.hello("sum");

@@ -253,10 +253,11 @@ class GroupConnectionsTest {
       link.opened(new SilentWire("a"));
       link.send(1, ClientFrames.ping(), replies::add);
       var sample = samples.get(random.nextInt(samples.size())).array();
-      var content = Arrays.copyOfRange(sample, 9, sample.length - random.nextInt(2));
+      var content =
+          Arrays.copyOfRange(sample, ClientFrames.HEADER_BYTES, sample.length - random.nextInt(2));
       content[random.nextInt(content.length)] = (byte) random.nextInt();
 
-      link.received(RawFrames.of(sample[8], content));
+      link.received(RawFrames.of(sample[RawFrames.TYPE_OFFSET], content));
       link.closed("The test has ended.");
 
       assertThat(replies).as("seed %d", seed).hasSize(seed);

@@ -34,6 +34,7 @@ final class RawClient implements AutoCloseable {
   ByteBuffer nextFrame() throws IOException {
     var in = new DataInputStream(socket.getInputStream());
     var frame = new byte[in.readInt()];
+    in.skipNBytes(Integer.BYTES);
     in.readFully(frame);
     return ByteBuffer.wrap(frame).position(Integer.BYTES);
   }

@@ -10,6 +10,8 @@ import java.time.Duration;
 
 /** Builds frames that the production client would not send. */
 final class RawFrames {
+  static final int TYPE_OFFSET = ClientFrames.HEADER_BYTES - 1;
+
   private RawFrames() {}
 
   static ClientFrames.Header header(long number, GroupId group, PeerId peer) {
@@ -19,6 +21,11 @@ final class RawFrames {
   /** Returns a frame with any content and a valid checksum. */
   static ByteBuffer of(byte type, byte[] content) {
     return ClientFrames.finish(ClientFrames.begin(type, content.length), Bytes.wrap(content));
+  }
+
+  /** Returns the start of a frame that announces {@code length} further bytes. */
+  static ByteBuffer prefix(int length) {
+    return ByteBuffer.allocate(ClientFrames.PREFIX_BYTES).putInt(length).putInt(~length).flip();
   }
 
   static Bytes payload(int serializerId, String manifest, byte[] bytes) {

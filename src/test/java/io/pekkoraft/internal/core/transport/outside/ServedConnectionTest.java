@@ -369,7 +369,7 @@ class ServedConnectionTest {
   }
 
   private static ByteBuffer length(int size) {
-    return ByteBuffer.allocate(Integer.BYTES).putInt(0, size);
+    return RawFrames.prefix(size);
   }
 
   @Test
@@ -456,9 +456,13 @@ class ServedConnectionTest {
       var sample = samples.get(random.nextInt(samples.size())).array();
       // Most frames get a new checksum, so that the mutation reaches the parser behind it.
       var isSealed = random.nextInt(5) > 0;
-      var bytes = mutated(sample, isSealed ? 2 * Integer.BYTES : 0, random);
+      var bytes = mutated(sample, isSealed ? RawFrames.TYPE_OFFSET : 0, random);
       if (isSealed) {
-        bytes = RawFrames.of(bytes[8], Arrays.copyOfRange(bytes, 9, bytes.length)).array();
+        bytes =
+            RawFrames.of(
+                    bytes[RawFrames.TYPE_OFFSET],
+                    Arrays.copyOfRange(bytes, ClientFrames.HEADER_BYTES, bytes.length))
+                .array();
       }
       var before = client.frames.size();
 
@@ -474,7 +478,7 @@ class ServedConnectionTest {
         assertThat(callbacks).as("seed %d has a wrong checksum", seed).isEmpty();
       }
       answerAll(1L);
-      if (isSealed && bytes[8] != ClientFrames.PING) {
+      if (isSealed && bytes[RawFrames.TYPE_OFFSET] != ClientFrames.PING) {
         assertThat(client.frames).as("the answers for seed %d", seed).hasSize(before + 1);
       }
       closed += client.isClosed ? 1 : 0;
