@@ -3,12 +3,14 @@ package io.pekkoraft.internal.core.transport.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage.Propose;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
@@ -36,6 +38,8 @@ class LocalExchangeTest {
   record GetList() implements Command<List<String>> {}
 
   record GetObject() implements Command<Object> {}
+
+  record Tree(List<Tree> children) implements CborSerializable {}
 
   /** An exchange that can copy no value of more than {@code maxBytes}. */
   private <R> StatusReply<R> replyTo(Command<R> command, R result, int maxBytes) {
@@ -77,5 +81,16 @@ class LocalExchangeTest {
       assertThat(replyTo(new GetObject(), result, MAX_BYTES).getError())
           .isInstanceOf(ResultLost.class);
     }
+  }
+
+  @Test
+  @DisplayName("a cyclic result is lost, even after other results of its class were copied")
+  void cyclic() {
+    var tree = new Tree(new ArrayList<>());
+    assertThat(replyTo(new GetObject(), tree, MAX_BYTES).getValue()).isEqualTo(tree);
+
+    tree.children().add(tree);
+
+    assertThat(replyTo(new GetObject(), tree, MAX_BYTES).getError()).isInstanceOf(ResultLost.class);
   }
 }
