@@ -3,6 +3,7 @@ package io.pekkoraft;
 import io.pekkoraft.internal.core.common.util.HandlersByType;
 import io.pekkoraft.internal.core.common.util.PartialHandler;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * Builds a command handler from one handler for each type of command.
@@ -83,6 +84,11 @@ public final class CommandHandlerBuilder<State> {
     @Override
     public boolean supports(Object command) {
       return handlers.supports(command);
+    }
+
+    @Override
+    public Stream<Class<?>> knownClasses() {
+      return handlers.knownClasses();
     }
   }
 }

@@ -204,7 +204,9 @@ public abstract sealed class RaftException extends RuntimeException {
        * one that it first reached, for example after a restore. That group may lack acknowledged
        * writes. To use it, discard what you have read, and connect a new client.
        */
-      OTHER_GROUP
+      OTHER_GROUP,
+      /** The command is a {@link TimerCommand}, which no client may propose. */
+      TIMER_COMMAND
     }
 
     /** Creates the exception without a cause. */

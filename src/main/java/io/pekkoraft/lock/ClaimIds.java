@@ -2,9 +2,12 @@ package io.pekkoraft.lock;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.typesafe.config.Config;
+import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,20 +18,29 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ClaimIds {
   private static final char SEPARATOR = '#';
+  private static final String SIMULATED_SCHEDULER = "io.pekkoraft.testkit.VirtualScheduler";
 
   private final String secret;
   private final UUID client;
   private final String prefix;
 
   /** Draws a secret for a client of the actor system at {@code address}. */
-  ClaimIds(String address) {
-    // The test kit's Simulation seeds this generator, which makes its runs repeatable.
-    var random = ThreadLocalRandom.current();
+  ClaimIds(String address, RandomGenerator random) {
     var hex = HexFormat.of();
     this.secret = hex.toHexDigits(random.nextLong()) + hex.toHexDigits(random.nextLong());
-    // A hash, because further numbers of the generator would reveal the secret.
+    // A hash, because the name is public.
     this.client = UUID.nameUUIDFromBytes(secret.getBytes(UTF_8));
     this.prefix = address + "/" + client + "/";
+  }
+
+  /**
+   * Returns the source of the secrets in an actor system. Only the test kit's simulation, whose
+   * runs must be repeatable, gets the predictable generator that it seeds.
+   */
+  static RandomGenerator randomFor(Config config) {
+    return config.getString("pekko.scheduler.implementation").equals(SIMULATED_SCHEDULER)
+        ? ThreadLocalRandom.current()
+        : new SecureRandom();
   }
 
   /** Returns the part of the names that differs from client to client. */

@@ -3,6 +3,7 @@ package io.pekkoraft.lock;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
+import io.pekkoraft.TimerCommand;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.Done;
@@ -42,7 +43,7 @@ final class LockProtocol {
    * Removes a claim that was not renewed within its time to live. Only the claim's timer sends this
    * command. The state machine starts that timer, and the Raft group replicates it.
    */
-  record Expire(String lock, String claim) implements Command<Done>, CborSerializable {}
+  record Expire(String lock, String claim) implements TimerCommand<Done>, CborSerializable {}
 
   /**
    * Ends the waiting period that follows a restore. No lock is granted during that period, because
@@ -52,7 +53,7 @@ final class LockProtocol {
    * @param restoredAt the log index at which the Raft group was restored. The command does not end
    *     the waiting period of a later restore
    */
-  record Reopen(long restoredAt) implements Command<Done>, CborSerializable {}
+  record Reopen(long restoredAt) implements TimerCommand<Done>, CborSerializable {}
 
   record GetClaims(String lock) implements Query<Claims>, CborSerializable {}
 

@@ -131,9 +131,9 @@ public final class Locks {
 
   private static Locks start(ActorSystem<?> system, LockGroup group) {
     requireNonNull(system, "system must not be null");
-    var ids = new ClaimIds(system.address().hostPort());
-    var uuid = ids.client();
     var config = system.settings().config();
+    var ids = new ClaimIds(system.address().hostPort(), ClaimIds.randomFor(config));
+    var uuid = ids.client();
     var callbacks = dispatcher(system, "pekko-raft.client-dispatcher");
     var holders = dispatcher(system, "pekko-raft.lock-holder-dispatcher");
     var clientTimeout = config.getDuration("pekko-raft.client.timeout");

@@ -13,6 +13,7 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.SumMachine;
@@ -21,8 +22,11 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -171,6 +175,90 @@ class MixedReleasesTest {
             .hasMessageContainingAll("[old]", "handler");
         assertThat(await(client.propose(new SumMachine.Add(1)))).isZero();
       }
+    }
+  }
+
+  record Unserializable() implements Command<Long> {}
+
+  /** Starts a timer with the command {@code due} for each {@link Touch}. */
+  private static final class Reminder extends StateMachine<Long> {
+    private final Command<Long> due;
+    private final Runnable onTouch;
+
+    Reminder(Command<Long> due, Runnable onTouch) {
+      this.due = due;
+      this.onTouch = onTouch;
+    }
+
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return newCommandHandlerBuilder()
+          .onCommand(SumMachine.Add.class, (count, _) -> Effect().persist(count).thenReply(count))
+          .onCommand(Unserializable.class, (count, _) -> Effect().persist(count).thenReply(count))
+          .onCommand(
+              Touch.class,
+              (count, _) -> {
+                onTouch.run();
+                return Effect()
+                    .persist(count + 1)
+                    .thenStartTimer("due", Duration.ofHours(1), due)
+                    .thenReply(count + 1);
+              })
+          .build();
+    }
+  }
+
+  @Test
+  @DisplayName("a follower that alone can serialize a timer does not apply what the leader skips")
+  void serializerOnFollower() throws Exception {
+    var started = new CompletableFuture<Void>();
+    var mayFinish = new CompletableFuture<Void>();
+    var touchesOnFollower = new AtomicInteger();
+    Runnable slowly =
+        () -> {
+          started.complete(null);
+          mayFinish.join();
+        };
+    try (var nodes = new ConnectedNodes(SETTINGS, "new", "old")) {
+      var leader = spawn(nodes, "new", "due", () -> new Reminder(new Unserializable(), slowly));
+      var follower =
+          spawn(
+              nodes,
+              "old",
+              "due",
+              () -> new Reminder(new SumMachine.Add(1), touchesOnFollower::incrementAndGet));
+      awaitUntil(() ->
+          await(leader.admin().leader()).map(it -> it.id()).equals(Optional.of(PeerId.of("new"))));
+      await(RaftClient.start(leader).propose(new SumMachine.Add(1)));
+
+      var touch = leader.propose(new Touch());
+      try {
+        await(started);
+        // The message with the next entry carries the commit index that the leader announces.
+        var last = await(leader.admin().status()).get(PeerId.of("new")).lastIndex();
+        leader.propose(new SumMachine.Add(1));
+        awaitUntil(
+            () -> await(follower.admin().status()).get(PeerId.of("old")).lastIndex().isAfter(last));
+        assertThat(
+                await(follower.admin().status())
+                    .get(PeerId.of("old"))
+                    .commitIndex()
+                    .isAtLeast(last))
+            .isFalse();
+      } finally {
+        mayFinish.complete(null);
+      }
+
+      assertThatThrownBy(() -> await(touch)).hasCauseInstanceOf(CommandFailed.class);
+      var skip = await(leader.admin().status()).get(PeerId.of("new")).lastIndex();
+      awaitUntil(() ->
+          await(follower.admin().status()).get(PeerId.of("old")).lastApplied().isAtLeast(skip));
+      assertThat(touchesOnFollower).hasValue(0);
     }
   }
 

@@ -20,6 +20,7 @@ import io.pekkoraft.lock.LockProtocol.Reopen;
 import io.pekkoraft.lock.LockProtocol.Report;
 import io.pekkoraft.lock.LockProtocol.Status;
 import java.time.Duration;
+import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -90,7 +91,7 @@ class LockMachineTest {
   @Test
   @DisplayName("what other clients can read about a claim does not let them release it")
   void secretOfClaim() {
-    var id = new ClaimIds("node").idOf(1);
+    var id = new ClaimIds("node", new Random(1)).idOf(1);
     acquire("a");
     acquire(id);
 

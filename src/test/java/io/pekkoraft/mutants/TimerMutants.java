@@ -10,6 +10,7 @@ final class TimerMutants {
   private static final String ONCE = "own: a timer that is not cancelled fires once";
   private static final String NEVER_EARLY = "own: a timer is never early";
   private static final String NOT_POSTPONED = "own: a timer is late by a bounded time";
+  private static final String SKIPPED = "own: no follower applies a skipped command";
   private static final String VERSION = "own: all peers apply a command by the same version";
 
   private TimerMutants() {}
@@ -28,6 +29,21 @@ final class TimerMutants {
                 "Applier",
                 "runtime = runtime.withTimers(runtime.timers().without(timer.name()));",
                 "")),
+        mutant(
+            "skips: a follower learns of the commit ahead of the skip",
+            SKIPPED,
+            Scenario.ANNOUNCED_COMMIT,
+            edit("AnnouncedCommit", "skipped.isPresent() ?", "false ?")),
+        mutant(
+            "skips: a leader that expects skips announces entries that it has not applied",
+            SKIPPED,
+            Scenario.ANNOUNCED_COMMIT,
+            edit("AnnouncedCommit", "if (expectsSkips) {", "if (false) {")),
+        mutant(
+            "the first timer of a class clears all subtypes",
+            "own: a command that a member cannot read stays out of the log",
+            Scenario.TIMER_WITH_NEW_SUBTYPE,
+            edit("ReadableTimers", "context.codec().readBack(timer.command())", "null")),
         mutant(
             "each peer applies its own copy of a timer's command",
             "own: all peers apply the same command",

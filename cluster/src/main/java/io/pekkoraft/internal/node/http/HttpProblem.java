@@ -104,7 +104,8 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
       case TOO_LARGE -> Optional.of(of(CONTENT_TOO_LARGE, refused.getMessage()));
       case DISK_FULL -> Optional.of(of(StatusCodes.INSUFFICIENT_STORAGE, refused.getMessage()));
       case EVICTED, NO_LOCAL_STATE, OTHER_GROUP -> Optional.of(unavailable(refused.getMessage()));
-      case NO_SUCH_INDEX -> Optional.of(of(UNPROCESSABLE_CONTENT, refused.getMessage()));
+      case NO_SUCH_INDEX, TIMER_COMMAND ->
+          Optional.of(of(UNPROCESSABLE_CONTENT, refused.getMessage()));
       case RECOVERY_FAILED ->
           Optional.of(
               unavailable("Stored data of the entity is missing. The request had no effect."));

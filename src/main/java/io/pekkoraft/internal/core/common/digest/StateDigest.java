@@ -166,11 +166,22 @@ public final class StateDigest {
     return of(mapper.get(), type, TypeFactory.unknownType(), state, maxSize);
   }
 
-  /** Returns a hash of the declarations of a value's class and of the classes that it mentions. */
+  /**
+   * Returns a hash of the declarations of a value's class and of the classes that it mentions. Only
+   * Jackson follows these declarations. For another serializer, the hash includes the code that
+   * reads the value, which is in the serializer or, if it is generated, in the value's class.
+   */
   public static long shapeOf(Serialization serialization, Object value) {
-    var mapper = JacksonSerializers.mapperOf(serialization.findSerializerFor(value)).orElse(null);
-    var types = mapper == null ? TypeFactory.defaultInstance() : mapper.getTypeFactory();
-    return StateSchema.of(types.constructType(value.getClass()), mapper).shape();
+    var serializer = serialization.findSerializerFor(value);
+    var mapper = JacksonSerializers.mapperOf(serializer).orElse(null);
+    var shape = StateSchema.ofClass(value.getClass(), mapper).shape();
+    return mapper == null
+        ? shape + ScalarHash.combine(codeOf(serializer.getClass()), codeOf(value.getClass()))
+        : shape;
+  }
+
+  private static long codeOf(Class<?> type) {
+    return ClassLayout.isOfPlatform(type) ? 0 : ClassFiles.hashWithHelpers(type);
   }
 
   private static int versionIn(String manifest) {

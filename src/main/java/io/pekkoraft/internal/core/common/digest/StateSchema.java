@@ -62,6 +62,11 @@ final class StateSchema {
         .computeIfAbsent(root, _ -> new StateSchema(root, mapper));
   }
 
+  static StateSchema ofClass(Class<?> root, @Nullable ObjectMapper mapper) {
+    TypeFactory types = mapper == null ? TypeFactory.defaultInstance() : mapper.getTypeFactory();
+    return of(types.constructType(root), mapper);
+  }
+
   /** Returns a hash of all declared classes. */
   long shape() {
     return shape;
@@ -86,7 +91,7 @@ final class StateSchema {
     return declared.get(type);
   }
 
-  ClassLayout undeclaredLayoutOf(Class<?> type, ObjectMapper mapper) {
+  ClassLayout undeclaredLayoutOf(Class<?> type, @Nullable ObjectMapper mapper) {
     return undeclared.computeIfAbsent(type, _ -> ClassLayout.of(type, mapper));
   }
 

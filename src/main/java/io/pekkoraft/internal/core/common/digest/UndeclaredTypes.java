@@ -28,13 +28,13 @@ public final class UndeclaredTypes {
   private final Map<Class<?>, Optional<OpenClass>> classes =
       Collections.synchronizedMap(new LinkedHashMap<>());
 
-  private record OpenClass(StateSchema schema, ObjectMapper mapper) {}
+  private record OpenClass(StateSchema schema, @Nullable ObjectMapper mapper) {}
 
   public UndeclaredTypes(Serialization serialization) {
     this.serialization = serialization;
   }
 
-  /** Returns no classes unless Jackson serializes {@code value}. */
+  /** Searches the fields that Jackson writes, or all fields if another serializer is bound. */
   public Set<Class<?>> in(Object value) throws IOException {
     Optional<OpenClass> open = classes.get(value.getClass());
     if (open == null) {
@@ -48,16 +48,19 @@ public final class UndeclaredTypes {
   public long shapeIn(Object value) throws IOException {
     long shape = 0;
     for (Class<?> type : in(value)) {
-      ObjectMapper mapper = openClassOf(value).orElseThrow().mapper();
-      shape += StateSchema.of(mapper.constructType(type), mapper).shape();
+      shape += StateSchema.ofClass(type, mapperOf(value)).shape();
     }
     return shape;
   }
 
   private Optional<OpenClass> openClassOf(Object value) {
-    return JacksonSerializers.mapperOf(serialization.findSerializerFor(value))
-        .map(it -> new OpenClass(StateSchema.of(it.constructType(value.getClass()), it), it))
-        .filter(it -> it.schema().isOpen());
+    ObjectMapper mapper = mapperOf(value);
+    StateSchema schema = StateSchema.ofClass(value.getClass(), mapper);
+    return schema.isOpen() ? Optional.of(new OpenClass(schema, mapper)) : Optional.empty();
+  }
+
+  private @Nullable ObjectMapper mapperOf(Object value) {
+    return JacksonSerializers.mapperOf(serialization.findSerializerFor(value)).orElse(null);
   }
 
   private static Set<Class<?>> search(Object root, OpenClass open) throws IOException {

@@ -290,6 +290,10 @@ public final class CborValueSerializer extends JacksonSerializer {
     return bindings.get(value.getClass());
   }
 
+  public boolean hasBindingForClass(Class<?> type) {
+    return bindings.get(type);
+  }
+
   private boolean isBound(Class<?> type) {
     // Check the bindings before calling serializerFor. For a class that is only Serializable, such
     // as an enum or a list, serializerFor would log that the Java serializer is in use, even if

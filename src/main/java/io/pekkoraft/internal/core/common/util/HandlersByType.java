@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.core.common.util;
 
+import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The handlers of an application's commands or queries, by type. A handler for the exact class
@@ -44,6 +46,22 @@ public final class HandlersByType<Handler> {
               + type.getName()
               + ". Remove one.");
     }
+  }
+
+  /** Returns the concrete classes among the types and their permitted subclasses. */
+  public Stream<Class<?>> knownClasses() {
+    return handlers.keySet().stream()
+        .flatMap(HandlersByType::withPermittedSubclasses)
+        .filter(type -> !Modifier.isAbstract(type.getModifiers()));
+  }
+
+  private static Stream<Class<?>> withPermittedSubclasses(Class<?> type) {
+    return type.isSealed()
+        ? Stream.concat(
+            Stream.of(type),
+            Stream.of(type.getPermittedSubclasses())
+                .flatMap(HandlersByType::withPermittedSubclasses))
+        : Stream.of(type);
   }
 
   public boolean supports(Object message) {

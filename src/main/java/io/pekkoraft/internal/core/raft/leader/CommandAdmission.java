@@ -9,6 +9,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.TimerCommand;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -321,6 +322,11 @@ public final class CommandAdmission {
                   + "). Make it a record that implements CborSerializable, or bind a serializer to"
                   + " its class."),
           e.getCause());
+    }
+    if (encoded.readBack() instanceof TimerCommand<?> forged) {
+      throw new CommandRefused(
+          CommandRefused.Reason.TIMER_COMMAND,
+          forged.getClass().getName() + " is a TimerCommand, so only a timer can send it.");
     }
     var payload = encoded.bytes();
     var max =

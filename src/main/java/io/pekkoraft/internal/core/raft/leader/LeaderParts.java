@@ -32,7 +32,8 @@ public record LeaderParts(
     var contact = peer.leaderContact();
     var applier = peer.applier();
     var replicator =
-        new Replicator(context, state, peer.persistence(), outbox, peer.snapshots(), contact);
+        new Replicator(
+            context, state, peer.persistence(), outbox, peer.snapshots(), applier, contact);
     var heartbeats = new HeartbeatSender(context, state, outbox, replicator);
     var admission =
         new CommandAdmission(

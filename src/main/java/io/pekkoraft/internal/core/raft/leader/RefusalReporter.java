@@ -40,6 +40,10 @@ public final class RefusalReporter {
   }
 
   void add(RaftException refusal) {
+    if (refusal instanceof CommandRefused refused
+        && refused.reason() == CommandRefused.Reason.TIMER_COMMAND) {
+      return; // The client's mistake, about which an operator can do nothing.
+    }
     var reason = reason(refusal);
     context.metrics().refused(reason);
     var before = unreported.get(reason);

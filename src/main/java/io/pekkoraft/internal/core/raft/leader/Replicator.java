@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.raft.peer.ApplierView;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
@@ -55,6 +56,7 @@ public final class Replicator {
   private final QuorumFirst quorumFirst;
   private final CommandLatency commandLatency;
   private final LogIndex firstOwnIndex;
+  private final AnnouncedCommit announcedCommit;
   private final long leaseNanos;
 
   /**
@@ -78,6 +80,7 @@ public final class Replicator {
       PeerEventWriter persistence,
       Outbox outbox,
       PeerSnapshots peerSnapshots,
+      ApplierView applier,
       LeaderContact leaderContact) {
     this.context = context;
     this.state = state;
@@ -95,6 +98,7 @@ public final class Replicator {
     this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();
+    this.announcedCommit = new AnnouncedCommit(state, applier, firstOwnIndex);
     this.leaseNanos =
         context.settings().reads().leaseDuration(context.settings().electionTimeout()).toNanos();
   }
@@ -167,6 +171,7 @@ public final class Replicator {
         entry.term().value(),
         term.value());
     var index = state.appendInMemory(stamped(entry));
+    announcedCommit.appended(entry);
     context.requestFlush();
     // Send a full batch at once, because under load the Flush message waits behind many other
     // messages in the mailbox.
@@ -356,8 +361,8 @@ public final class Replicator {
 
   AppendEntries appendEntries(LogPosition previous, EntryBatch batch) {
     var round = followers.rounds().last();
-    return new AppendEntries(
-        state.id(), term, previous, batch, state.log().committed(), round, leaseNanos);
+    var commitIndex = announcedCommit.forMessageThrough(previous.index().plus(batch.size()));
+    return new AppendEntries(state.id(), term, previous, batch, commitIndex, round, leaseNanos);
   }
 
   // Continuing after a reply.

@@ -133,6 +133,10 @@ public final class ApplierView {
     return applier.shapeOf(payload);
   }
 
+  public boolean handlesUnserializableCommand() {
+    return applier.handlesUnserializableCommand();
+  }
+
   public MutationCheck mutations() {
     return monitor;
   }

@@ -34,7 +34,13 @@ final class InterimLeader extends Role {
     super(peer, become);
     this.replicator =
         new Replicator(
-            context, state, peer.persistence(), outbox, peer.snapshots(), peer.leaderContact());
+            context,
+            state,
+            peer.persistence(),
+            outbox,
+            peer.snapshots(),
+            peer.applier(),
+            peer.leaderContact());
   }
 
   @Override

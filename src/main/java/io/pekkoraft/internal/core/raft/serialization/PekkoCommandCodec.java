@@ -162,6 +162,11 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   @Override
+  public boolean lacksSerializer(Class<?> type) {
+    return !valueSerializer.hasBindingForClass(type);
+  }
+
+  @Override
   public Bytes headerOf(Bytes payload) {
     if (payload.size() == 0) {
       return payload;

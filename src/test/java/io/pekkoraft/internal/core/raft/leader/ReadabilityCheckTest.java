@@ -181,7 +181,7 @@ class ReadabilityCheckTest {
   void timer() {
     leader = leaderOf(given().underManualTime());
     leader.receivesProposal("later");
-    bothReply(SAME);
+    bothReply(OTHER_RELEASE);
     leader.receives(accepted(P2, 2));
 
     leader.advanceTime(Duration.ofHours(2));
@@ -195,6 +195,30 @@ class ReadabilityCheckTest {
     bothReply(OTHER_RELEASE);
     leader.receives(accepted(P2, 3));
     assertThat(leader.status().pendingTimers()).isZero();
+  }
+
+  @Test
+  @DisplayName("a timer with a new subtype is checked, although a timer of its class has fired")
+  void timerWithNewSubtype() {
+    leader = leaderOf(given().underManualTime());
+    leader.receivesProposal("later");
+    bothReply(SAME);
+    letTimerBecomeDue();
+    bothReply(SAME);
+    assertThat(leader.lastIndex()).isEqualTo(3);
+
+    leader.receivesProposal("later:plugin");
+    letTimerBecomeDue();
+    bothReply(UNREADABLE);
+
+    assertThat(leader.lastIndex()).isEqualTo(4);
+  }
+
+  private void letTimerBecomeDue() {
+    var last = leader.lastIndex();
+    leader.receives(accepted(P2, last));
+    leader.advanceTime(Duration.ofHours(2));
+    leader.receives(accepted(P2, last), accepted(P3, last), new CheckTimers());
   }
 
   @Test

@@ -17,7 +17,7 @@ import java.time.Duration;
  *
  * <p>Three texts make the command handler and the query handler fail: "!" throws an exception,
  * "overflow" throws a {@code StackOverflowError}, and "null" returns null. The command "later" also
- * starts a timer of an hour.
+ * starts a timer of an hour, and "later:x" starts one with the command "x".
  */
 final class Concatenation extends StateMachine<String> {
   @Override
@@ -35,8 +35,9 @@ final class Concatenation extends StateMachine<String> {
       }
       var next = state.isEmpty() ? text : state + "," + text;
       var effect = Effect().persist(next);
-      return text.equals("later")
-          ? effect.thenStartTimer(text, Duration.ofHours(1), new Text("due")).thenReply(next)
+      var due = new Text(text.startsWith("later:") ? text.substring("later:".length()) : "due");
+      return text.equals("later") || text.startsWith("later:")
+          ? effect.thenStartTimer(text, Duration.ofHours(1), due).thenReply(next)
           : effect.thenReply(next);
     };
   }

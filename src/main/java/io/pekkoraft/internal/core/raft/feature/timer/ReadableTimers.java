@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.feature.timer;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.raft.leader.ReadabilityCheck;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
@@ -50,13 +51,23 @@ final class ReadableTimers {
     if (firable.isEmpty()) {
       var asked = due.stream().filter(it -> !isTooLargeToSend(it)).toList();
       undecided = asked.size();
-      asked.forEach(it -> check.hold(it.command(), null, refusal -> onDecided(it, refusal)));
+      asked.forEach(
+          it -> check.hold(it.command(), commandOf(it), refusal -> onDecided(it, refusal)));
     }
     return firable;
   }
 
   private boolean passes(Timer timer) {
-    return isTooLargeToSend(timer) || check.passes(timer.command(), null);
+    return isTooLargeToSend(timer) || check.passes(timer.command(), commandOf(timer));
+  }
+
+  /** A timer stores only bytes, whose header does not reveal the subtypes in the command. */
+  private @Nullable Object commandOf(Timer timer) {
+    try {
+      return context.codec().readBack(timer.command());
+    } catch (ApplicationFailure reportedWhenApplied) {
+      return null;
+    }
   }
 
   /** Each peer applies its own copy of such a command. */

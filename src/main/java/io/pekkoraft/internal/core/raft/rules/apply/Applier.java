@@ -261,6 +261,14 @@ public final class Applier<State> {
     return codec.shapeOf(payload, supported);
   }
 
+  /**
+   * Returns true if the state machine has a handler for a class that has no serializer. Nobody can
+   * propose such a command, so it is probably meant for a timer. Thread-safe.
+   */
+  public boolean handlesUnserializableCommand() {
+    return supported.knownClasses().anyMatch(codec::lacksSerializer);
+  }
+
   public MutationCheck mutations() {
     return mutations;
   }

@@ -93,6 +93,11 @@ public interface CommandCodec {
     return Optional.empty();
   }
 
+  /** Returns true if no serializer is bound to {@code type}. */
+  default boolean lacksSerializer(Class<?> type) {
+    return false;
+  }
+
   /** Returns the part of a serialized command that names its serializer and its class. */
   default Bytes headerOf(Bytes payload) {
     return Bytes.EMPTY;

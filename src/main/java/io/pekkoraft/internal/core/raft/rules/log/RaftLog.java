@@ -408,4 +408,9 @@ public final class RaftLog implements CommittedEntries {
   public boolean isWithinSkip(LogIndex index) {
     return skips.spans(index);
   }
+
+  /** Returns the first command through {@code index} whose {@code SKIP} entry comes after it. */
+  public Optional<LogIndex> firstSkippedLater(LogIndex index) {
+    return skips.firstSkippedLater(index);
+  }
 }

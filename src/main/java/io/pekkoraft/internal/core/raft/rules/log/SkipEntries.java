@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.core.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Tracks the {@code SKIP} entries of a {@link RaftLog}, so that they can be found without scanning
@@ -12,8 +14,15 @@ import java.util.TreeMap;
  * request when a command cannot be applied, so most logs have no such entries.
  */
 final class SkipEntries {
+  private static final int MAX_DISCARDED = 1024;
+
   /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
   private final SortedMap<LogIndex, LogIndex> targets = new TreeMap<>();
+
+  /**
+   * Like {@link #targets}, for the latest entries that a follower can only get from the journal.
+   */
+  private final SortedMap<LogIndex, LogIndex> discarded = new TreeMap<>();
 
   void appended(LogIndex index, LogEntry entry) {
     if (entry.kind() == LogEntry.Kind.SKIP) {
@@ -26,6 +35,10 @@ final class SkipEntries {
   }
 
   void discardedThrough(LogIndex last) {
+    discarded.putAll(targets.headMap(last.next()));
+    while (discarded.size() > MAX_DISCARDED) {
+      discarded.pollFirstEntry();
+    }
     targets.headMap(last.next()).clear();
   }
 
@@ -61,5 +74,16 @@ final class SkipEntries {
   boolean spans(LogIndex index) {
     return !targets.isEmpty()
         && targets.tailMap(index.next()).values().stream().anyMatch(index::isAtLeast);
+  }
+
+  /** Returns the first command through {@code index} whose {@code SKIP} entry comes after it. */
+  Optional<LogIndex> firstSkippedLater(LogIndex index) {
+    if (targets.isEmpty() && discarded.isEmpty()) {
+      return Optional.empty();
+    }
+    return Stream.of(discarded, targets)
+        .flatMap(skips -> skips.tailMap(index.next()).values().stream())
+        .filter(index::isAtLeast)
+        .min(Comparator.naturalOrder());
   }
 }

@@ -5,6 +5,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 
 /**
  * A test codec for {@link Text} commands and {@code String} results. The text "unreadable" can be
@@ -36,6 +37,12 @@ public final class TextCodec implements CommandCodec {
   @Override
   public Object decode(Bytes payload) {
     return ApplicationCode.call(() -> read(payload));
+  }
+
+  /** The text "plugin" stands for a command that contains an implementation of an open type. */
+  @Override
+  public Set<Class<?>> undeclaredTypesIn(Object command) {
+    return command.equals(new Text("plugin")) ? Set.of(TextCodec.class) : Set.of();
   }
 
   private static Object read(Bytes payload) {
