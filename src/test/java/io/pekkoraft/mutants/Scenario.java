@@ -150,6 +150,8 @@ enum Scenario implements SeededScenario {
   SERVED_REQUESTS(1, new UnitTests("core.transport.outside.ServedConnectionTest#adminRequests")),
   SERVED_CLASSES(1, new UnitTests("core.transport.outside.ServedConnectionTest#deserialization")),
   UNREAD_REPLIES(1, new UnitTests("core.transport.outside.ServedConnectionTest#neverReads")),
+  REQUEST_LISTS(1, new UnitTests("core.transport.request.RequestListsTest")),
+  UNKNOWN_FIELDS(1, new UnitTests("core.transport.outside.ServedConnectionTest#unknownFields")),
   DISK_MAP(1, new UnitTests("core.common.disk.LayeredMapTest#model")),
   DISK_STATE_GROWTH(3, DiskStateScenarios::growthAndRestart),
   STORE_AHEAD(8, DiskStateScenarios::storeAheadOfSnapshot),

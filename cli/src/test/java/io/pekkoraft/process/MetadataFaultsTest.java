@@ -200,18 +200,23 @@ class MetadataFaultsTest {
     return servers.stream().filter(it -> !it.equals(leader)).findFirst().orElseThrow();
   }
 
-  /** Repeats the command, because an election on a busy machine can interrupt it. */
+  /**
+   * Repeats the command, because an election on a busy machine can interrupt it. The earlier
+   * attempt may then still take effect.
+   */
   private void ctl(String... arguments) throws Exception {
     awaitValue(
         PATIENCE,
         () -> {
-          var command = Stream.of("ctl", "-e", leader().endpoint());
-          var outcome =
-              Shell.run(Stream.concat(command, Stream.of(arguments)).toArray(String[]::new));
-          report("ctl " + arguments[0] + ": " + outcome);
-          return outcome;
+          var command =
+              Stream.of("ctl", "-e", leader().endpoint(), "--timeout", PATIENCE.toSeconds() + "s");
+          return Shell.run(Stream.concat(command, Stream.of(arguments)).toArray(String[]::new));
         },
-        outcome -> outcome.exitCode() == 0);
+        outcome ->
+            outcome.exitCode() == 0
+                || outcome.err().contains("is already a voter")
+                || (arguments[0].equals("remove") && outcome.err().contains("is not a member")));
+    report("ctl " + arguments[0]);
   }
 
   private String cli(String... arguments) throws Exception {

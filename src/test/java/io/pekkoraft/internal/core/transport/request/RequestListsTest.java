@@ -56,20 +56,17 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 
 /** Tests both sides of the lists of requests between two nodes, without sockets or threads. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RequestListsTest {
   private static final Address CALLER = new Address("pekko", "kv", "127.0.0.1", 7401);
   private static final Address LEADER = new Address("pekko", "kv", "127.0.0.1", 7402);
   private static final PeerKey PEER = new PeerKey("kv", PeerId.of("p2"));
   private static final SerialNumber NUMBER = new SerialNumber(SessionId.of(3), 5, 4);
 
-  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
 
   private final ActorRef<Object> nobody = kit.system().ignoreRef();
@@ -258,6 +255,11 @@ class RequestListsTest {
 
   private static Throwable errorOf(CompletableFuture<Object> outcome) {
     return ((StatusReply<?>) outcome.resultNow()).getError();
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
   }
 
   @Test
