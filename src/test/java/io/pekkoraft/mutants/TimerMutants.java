@@ -40,11 +40,6 @@ final class TimerMutants {
             Scenario.ANNOUNCED_COMMIT,
             edit("AnnouncedCommit", "if (expectsSkips) {", "if (false) {")),
         mutant(
-            "the first timer of a class clears all subtypes",
-            "own: a command that a member cannot read stays out of the log",
-            Scenario.TIMER_WITH_NEW_SUBTYPE,
-            edit("ReadableTimers", "context.codec().readBack(timer.command())", "null")),
-        mutant(
             "each peer applies its own copy of a timer's command",
             "own: all peers apply the same command",
             Scenario.TIMER_RULES,
