@@ -208,8 +208,7 @@ class MetadataFaultsTest {
     awaitValue(
         PATIENCE,
         () -> {
-          var command =
-              Stream.of("ctl", "-e", leader().endpoint(), "--timeout", PATIENCE.toSeconds() + "s");
+          var command = Stream.of("ctl", "-e", leader().endpoint());
           return Shell.run(Stream.concat(command, Stream.of(arguments)).toArray(String[]::new));
         },
         outcome ->
