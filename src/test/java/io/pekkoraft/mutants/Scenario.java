@@ -53,6 +53,8 @@ enum Scenario implements SeededScenario {
   TIMERS(20, TimerChaos::run),
   TIMER_RULES(1, new UnitTests("core.raft.rules.apply.TimerApplierTest")),
   ANNOUNCED_COMMIT(1, new UnitTests("core.raft.leader.AnnouncedCommitTest")),
+  TIMER_WITH_NEW_SUBTYPE(
+      1, new UnitTests("core.raft.leader.ReadabilityCheckTest#timerWithNewSubtype")),
   TIMER_IN_IDLE_GROUP(5, TimerScenarios::idleGroup),
   INSTANT_AND_JUMPS(2, TimerScenarios::instantFollowsWallClock),
   INSTANT_AND_DOWNTIME(2, TimerScenarios::instantAfterDowntime),

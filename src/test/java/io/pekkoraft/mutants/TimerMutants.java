@@ -40,6 +40,21 @@ final class TimerMutants {
             Scenario.ANNOUNCED_COMMIT,
             edit("AnnouncedCommit", "if (expectsSkips) {", "if (false) {")),
         mutant(
+            "skips: a read index ends between a command and its skip",
+            SKIPPED,
+            Scenario.ANNOUNCED_COMMIT,
+            edit("LeaderReads", "state.log().firstSkippedLater(index).isPresent()", "false")),
+        mutant(
+            "skips: a follower answers a default read from a command that may be skipped",
+            SKIPPED,
+            Scenario.ANNOUNCED_COMMIT,
+            edit("FollowerReads", "replies.setAppliedByLeader(reply);", "")),
+        mutant(
+            "the first timer of a class clears all subtypes",
+            "own: a command that a member cannot read stays out of the log",
+            Scenario.TIMER_WITH_NEW_SUBTYPE,
+            edit("ReadableTimers", "context.codec().readBack(timer.command())", "null")),
+        mutant(
             "each peer applies its own copy of a timer's command",
             "own: all peers apply the same command",
             Scenario.TIMER_RULES,

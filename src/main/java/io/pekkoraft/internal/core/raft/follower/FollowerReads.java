@@ -198,6 +198,7 @@ public final class FollowerReads {
     // Measure the age of the read index from the time at which the request was first sent, because
     // the request may have been resent and this reply may answer the first copy.
     replies.confirmed(firstSentAt, reply.index());
+    replies.setAppliedByLeader(reply);
     reads.confirmed(reply.number(), reply.index());
     checkLag(reply.from(), reply.index());
     requestIndex(leader);

@@ -215,6 +215,7 @@ public final class LeaderReads {
     reads.applied(
         applier.lastApplied(),
         waiting -> {
+          replies.setAppliedByLeader(null);
           switch (waiting) {
             case ClientReads(var list) -> replies.answer(list);
             case FollowerRead(var request, var index) -> reply(request, index);
@@ -224,6 +225,11 @@ public final class LeaderReads {
   }
 
   private void reply(ReadIndexRequest request, LogIndex index) {
+    // The follower may have applied a skipped command. Its next request gets an index that includes
+    // the skip.
+    if (state.log().firstSkippedLater(index).isPresent()) {
+      return;
+    }
     outbox.sendNow(
         request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
   }

@@ -34,6 +34,7 @@ public final class ApplierView {
 
   private LogIndex lastApplied = LogIndex.ZERO;
   private LogIndex lastChanged = LogIndex.ZERO;
+  private LogIndex lastTimerStart = LogIndex.ZERO;
   private LogIndex rulesChangedAt = LogIndex.ZERO;
   private RuntimeState runtime = RuntimeState.INITIAL;
   private Optional<FailedEntry> failedEntry = Optional.empty();
@@ -95,6 +96,10 @@ public final class ApplierView {
 
   public LogIndex lastChanged() {
     return lastChanged;
+  }
+
+  LogIndex lastTimerStart() {
+    return lastTimerStart;
   }
 
   public LogIndex rulesChangedAt() {
@@ -257,6 +262,7 @@ public final class ApplierView {
   void refresh() {
     lastApplied = idle().lastApplied();
     lastChanged = applier.lastChanged();
+    lastTimerStart = applier.lastTimerStart();
     rulesChangedAt = applier.rulesChangedAt();
     runtime = applier.runtime();
     failedEntry = applier.failedEntry();

@@ -9,6 +9,7 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.handler.HandlerActor;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.protocol.OwnPeerRead;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.rules.read.ReadFreshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.ArrayList;
@@ -47,6 +48,9 @@ public final class ReadReplies {
   private long waitingSinceNanos;
   private boolean isBatchPending;
   private Optional<QueryBatch> running = Optional.empty();
+
+  /** The last read index that this peer has received as a follower; null if it leads. */
+  private @Nullable ReadIndexReply appliedByLeader;
 
   /** Answers one of the library's own queries from the state after the entry at {@code index}. */
   public interface StateQuery<Q> {
@@ -99,6 +103,15 @@ public final class ReadReplies {
    */
   public void confirmed(long nanos, LogIndex index) {
     freshness.confirmed(nanos, index, applier.lastApplied());
+  }
+
+  /**
+   * Records a leader's reply, which shows that the leader has applied the log through its index.
+   *
+   * @param reply null if this peer is the leader, and has applied an entry of its own term
+   */
+  public void setAppliedByLeader(@Nullable ReadIndexReply reply) {
+    appliedByLeader = reply;
   }
 
   public void answer(List<ReadRequest<?>> reads) {
@@ -265,6 +278,13 @@ public final class ReadReplies {
   private boolean admit(ReadRequest<?> read, @Nullable RaftException stateRefusal) {
     if (stateRefusal != null) {
       refuse(read, stateRefusal);
+      return false;
+    }
+    // The leader skips a command whose timer it cannot serialize, even if this peer has applied it.
+    if (appliedByLeader != null
+        && applier.lastTimerStart().isAfter(appliedByLeader.index())
+        && OwnPeerRead.isMarked(read)) {
+      refuse(read, new RaftException.NotLeader(Optional.of(appliedByLeader.from())));
       return false;
     }
     try {

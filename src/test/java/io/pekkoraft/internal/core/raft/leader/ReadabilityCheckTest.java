@@ -207,17 +207,24 @@ class ReadabilityCheckTest {
     bothReply(SAME);
     assertThat(leader.lastIndex()).isEqualTo(3);
 
+    leader.receivesProposal("later");
+    letTimerBecomeDue();
+    assertThat(leader.lastIndex()).as("the same subtypes need no check").isEqualTo(5);
+
     leader.receivesProposal("later:plugin");
     letTimerBecomeDue();
+    assertThat(leader.sentTo(P2, ReadabilityRequest.class).getLast().commands())
+        .containsExactly(new TextCodec().encode(new Text("plugin")));
     bothReply(UNREADABLE);
 
-    assertThat(leader.lastIndex()).isEqualTo(4);
+    assertThat(leader.lastIndex()).isEqualTo(6);
   }
 
   private void letTimerBecomeDue() {
     var last = leader.lastIndex();
     leader.receives(accepted(P2, last));
     leader.advanceTime(Duration.ofHours(2));
+    leader.receivesRead("?"); // Starts a round, without which the followers would seem silent.
     leader.receives(accepted(P2, last), accepted(P3, last), new CheckTimers());
   }
 

@@ -12,6 +12,7 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.TimerChange;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
@@ -74,6 +75,7 @@ public final class Applier<State> {
   private boolean needsDroppedVersion;
   private LogIndex rulesChangedAt = LogIndex.ZERO;
   private LogIndex lastChanged = LogIndex.ZERO;
+  private LogIndex lastTimerStart = LogIndex.ZERO;
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
@@ -229,6 +231,14 @@ public final class Applier<State> {
     return lastChanged.max(rulesChangedAt);
   }
 
+  /**
+   * Returns an upper bound for the index of the last applied entry that started a timer. A leader
+   * skips only such entries by itself; see {@link TimerChanges#isFaultyCommand}.
+   */
+  public LogIndex lastTimerStart() {
+    return lastTimerStart;
+  }
+
   public SessionTable sessions() {
     return sessions.sessions();
   }
@@ -305,6 +315,7 @@ public final class Applier<State> {
     runtime = snapshot.runtime();
     lastApplied = snapshot.position().index();
     lastChanged = lastApplied;
+    lastTimerStart = lastApplied;
     lastAppliedTerm = snapshot.position().term();
     failedEntry = Optional.empty();
   }
@@ -485,6 +496,9 @@ public final class Applier<State> {
       if (!changes.isEmpty()) {
         var timerChanges = new TimerChanges(codecOfRules(), canUndo);
         runtime = runtime.withTimers(timerChanges.apply(changes, index, runtime));
+        if (!changes.stream().allMatch(TimerChange.Cancel.class::isInstance)) {
+          lastTimerStart = index;
+        }
       }
       if (values.isPresent()) {
         runtime =
