@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.ops.erasure;
 
-import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.JobActor;
@@ -13,8 +12,6 @@ import io.pekkoraft.internal.store.scrub.Scrub;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -76,13 +73,9 @@ public final class NodeErasure implements Extension {
     started = Optional.of(new Started(job, new JobActor<>(system, "raft-erasure", job)));
   }
 
-  private ChecksummedFile returnedDataFile() {
-    return ReturnedData.fileIn(Path.of(DataDirectory.of(system)));
-  }
-
   private Optional<String> readReturnedData() {
     try {
-      return returnedDataFile().read();
+      return ReturnedData.read(DataDirectory.of(system));
     } catch (IOException _) { // The status shows this text without a token, so it omits the path.
       return Optional.of("The file that describes this data is unreadable.");
     }
@@ -101,7 +94,7 @@ public final class NodeErasure implements Extension {
     return CompletableFuture.runAsync(
         () -> {
           try {
-            Files.deleteIfExists(returnedDataFile().path());
+            ReturnedData.delete(DataDirectory.of(system));
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

@@ -29,7 +29,7 @@ import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import io.pekkoraft.internal.store.schema.RequestDecision;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import org.apache.pekko.Done;
@@ -149,7 +149,7 @@ public final class ProjectionRules {
     /** Lets the reads share their builds. A commit often releases many waiting readers at once. */
     @Override
     public ProjectionDecider forOneHandle() {
-      var builds = new HashMap<BuildId, StoredBuild>();
+      var builds = new LinkedHashMap<BuildId, StoredBuild>();
       return new Decider((read, store) ->
           builds.computeIfAbsent(
               new BuildId(read.name(), read.inBuild()), _ -> buildOf.apply(read, store)));

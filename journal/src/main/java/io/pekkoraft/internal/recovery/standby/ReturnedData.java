@@ -2,6 +2,8 @@ package io.pekkoraft.internal.recovery.standby;
 
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.recovery.archive.ErasureRecord;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,6 +22,14 @@ public final class ReturnedData {
 
   public static ChecksummedFile fileIn(Path dataDirectory) {
     return new ChecksummedFile(dataDirectory.resolve("erased-data-returned"));
+  }
+
+  public static Optional<String> read(String dataDirectory) throws IOException {
+    return fileIn(Path.of(dataDirectory)).read();
+  }
+
+  public static void delete(String dataDirectory) throws IOException {
+    Files.deleteIfExists(fileIn(Path.of(dataDirectory)).path());
   }
 
   /**

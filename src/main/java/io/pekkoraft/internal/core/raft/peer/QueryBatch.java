@@ -2,7 +2,6 @@ package io.pekkoraft.internal.core.raft.peer;
 
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class QueryBatch {
   private final List<ReadRequest<?>> reads;
   private final long waitingSinceNanos;
-  private final AtomicInteger taken = new AtomicInteger();
+  private int taken;
 
   QueryBatch(List<ReadRequest<?>> reads, long waitingSinceNanos) {
     this.reads = reads;
@@ -27,8 +26,7 @@ final class QueryBatch {
     return reads.size();
   }
 
-  @Nullable ReadRequest<?> take() {
-    int next = taken.getAndIncrement();
-    return next < reads.size() ? reads.get(next) : null;
+  synchronized @Nullable ReadRequest<?> take() {
+    return taken < reads.size() ? reads.get(taken++) : null;
   }
 }

@@ -1,14 +1,12 @@
 package io.pekkoraft.internal.core.raft.rules.read;
 
 import io.pekkoraft.LogIndex;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * Decides whether a follower lags so much that the leader would answer a read sooner. The decision
  * affects only the latency of a read, because a follower never answers before it has applied the
  * read index.
  */
-@NullMarked
 public final class FollowerLag {
   private final long maxApplyNanos;
   private LogIndex leaderCommit = LogIndex.ZERO;
