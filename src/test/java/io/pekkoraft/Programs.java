@@ -43,7 +43,8 @@ public final class Programs {
         .findFirst();
   }
 
-  private static Path missing(String message) {
+  /** Skips the test, or fails it in CI. The message says what is missing, and how to get it. */
+  public static <T> T missing(String message) {
     return System.getenv("PEKKO_RAFT_CI") == null ? abort(message) : fail(message);
   }
 }

@@ -24,10 +24,17 @@ final class Jvm {
       List.of(System.getProperty("java.class.path").split(File.pathSeparator));
 
   /** Only the dependencies are archived, so the archive outlasts changes of our code. */
-  private static final String JARS =
+  static final String JARS =
       CLASS_PATH.stream()
           .filter(entry -> !Repository.isModule(entry))
           .collect(Collectors.joining(File.pathSeparator));
+
+  /** The project's classes, including those of its tests and samples. */
+  static final List<String> PROJECT = CLASS_PATH.stream().filter(Repository::isModule).toList();
+
+  /** The project's classes without its tests and samples. */
+  static final List<String> LIBRARY =
+      PROJECT.stream().filter(entry -> !Repository.isTests(entry)).toList();
 
   private static final Path ARCHIVE =
       DIRECTORY.resolve("%x.jsa".formatted((Runtime.version() + JARS).hashCode()));
@@ -38,9 +45,17 @@ final class Jvm {
    * @param classPath entries that take precedence over the project's classes
    */
   static List<String> command(List<String> options, List<String> classPath, Class<?> main) {
+    return command(options, classPath, PROJECT, main);
+  }
+
+  /**
+   * @param library entries that replace the project's classes
+   */
+  static List<String> command(
+      List<String> options, List<String> classPath, List<String> library, Class<?> main) {
     var entries = new ArrayList<>(List.of(JARS));
     entries.addAll(classPath);
-    CLASS_PATH.stream().filter(Repository::isModule).forEach(entries::add);
+    entries.addAll(library);
     var command =
         ChildJvm.command(
             "-Xmx256m",

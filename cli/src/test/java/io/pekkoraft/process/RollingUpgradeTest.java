@@ -19,6 +19,7 @@ class RollingUpgradeTest {
   private static final String REFUSAL = "has format version " + NextRelease.VERSION;
 
   @Test
+  @LongRun
   @DisplayName("under load, a release rolls forward and back until its upgrade is finalized")
   void forwardAndBack() throws Exception {
     try (var cluster = ShopCluster.create("upgrade", Shop.class, 3);

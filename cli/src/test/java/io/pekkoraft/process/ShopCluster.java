@@ -123,6 +123,11 @@ final class ShopCluster implements AutoCloseable {
             "include classpath(\"pekko-raft\")", includes.collect(Collectors.joining()));
   }
 
+  /** Replaces the sample's {@code application.conf}. */
+  void useApplication(String hocon) {
+    application = hocon;
+  }
+
   String application() {
     return application;
   }

@@ -50,6 +50,7 @@ final class ShopNode {
   private final List<String> settings = new ArrayList<>();
   private final List<String> jvmOptions = new ArrayList<>();
   private List<String> classPath = List.of();
+  private List<String> library = Jvm.PROJECT;
 
   /** Null unless the process should be running. */
   private Process process;
@@ -135,6 +136,11 @@ final class ShopNode {
     classPath = List.of(entries);
   }
 
+  /** Replaces the project's classes, for example with those of another release. */
+  void library(List<String> entries) {
+    library = entries;
+  }
+
   private String config() {
     var own =
         """
@@ -169,6 +175,7 @@ final class ShopNode {
         Jvm.command(
             options,
             Stream.concat(classPath.stream(), Stream.of(SAMPLE_LIB)).toList(),
+            library,
             cluster.main()));
     process =
         new ProcessBuilder(command)
@@ -306,8 +313,7 @@ final class ShopNode {
     return send("POST", shopPort, path, body);
   }
 
-  private Response send(String method, int port, String path, String body)
-      throws InterruptedException {
+  Response send(String method, int port, String path, String body) throws InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create("http://" + ip() + ":" + port + path))
             .timeout(Duration.ofSeconds(7))
