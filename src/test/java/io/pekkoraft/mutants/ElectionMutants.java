@@ -17,20 +17,19 @@ final class ElectionMutants {
   private static List<Mutant> votes() {
     return List.of(
         mutant(
-                "a vote is forgotten when a peer steps down in the same term",
-                "§5.2",
-                Scenario.SHORT_TIMEOUTS,
-                edit(
-                    "RoleTransitions",
-                    "new Follower(peer, this, leader);",
-                    "new Follower(current == null ? peer : peer.state().forgetVote(peer), this,"
-                        + " leader);"),
-                edit(
-                    "PeerState",
-                    "Term term() {",
-                    "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
-                        + "java.util.Optional.empty()); return peer; } public Term term() {"))
-            .withFirstSeed(17),
+            "a vote is forgotten when a peer steps down in the same term",
+            "§5.2",
+            Scenario.VOTE_IN_SAME_TERM,
+            edit(
+                "RoleTransitions",
+                "new Follower(peer, this, leader);",
+                "new Follower(current == null ? peer : peer.state().forgetVote(peer), this,"
+                    + " leader);"),
+            edit(
+                "PeerState",
+                "Term term() {",
+                "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
+                    + "java.util.Optional.empty()); return peer; } public Term term() {")),
         mutant(
             "a peer votes twice in a term",
             "§5.2",
@@ -40,15 +39,14 @@ final class ElectionMutants {
                 "return votedFor.isEmpty() || votedFor.get().equals(candidate);",
                 "return true;")),
         mutant(
-                "a vote is granted whatever the candidate's log contains",
-                "§5.4.1",
-                Scenario.LONG_LOG,
-                edit(
-                    "LogPosition",
-                    "return term.equals(other.term) ?"
-                        + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
-                    "return true;"))
-            .withFirstSeed(18),
+            "a vote is granted whatever the candidate's log contains",
+            "§5.4.1",
+            Scenario.REQUEST_VOTE,
+            edit(
+                "LogPosition",
+                "return term.equals(other.term) ?"
+                    + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
+                "return true;")),
         mutant(
             "logs are compared only by their length",
             "§5.4.1",
@@ -59,15 +57,14 @@ final class ElectionMutants {
                     + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                 "return index.isAtLeast(other.index);")),
         mutant(
-                "logs are compared only by their last terms",
-                "§5.4.1",
-                Scenario.CHAOS,
-                edit(
-                    "LogPosition",
-                    "return term.equals(other.term) ?"
-                        + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
-                    "return !other.term.isNewerThan(term);"))
-            .withFirstSeed(11),
+            "logs are compared only by their last terms",
+            "§5.4.1",
+            Scenario.REQUEST_VOTE,
+            edit(
+                "LogPosition",
+                "return term.equals(other.term) ?"
+                    + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
+                "return !other.term.isNewerThan(term);")),
         mutant(
             "a candidate counts duplicate votes of the same voter",
             "§5.2",
@@ -119,11 +116,10 @@ final class ElectionMutants {
                 "outbox.sendWhenDurable(other, request)",
                 "outbox.sendNow(other, request)")),
         mutant(
-                "a peer forgets its vote when it restarts",
-                "§5.2",
-                Scenario.OVERLAPPING_ELECTIONS,
-                edit("RecoveredState", "votedFor = Optional.of(vote.candidate());", ""))
-            .withFirstSeed(11));
+            "a peer forgets its vote when it restarts",
+            "§5.2",
+            Scenario.REQUEST_VOTE,
+            edit("RecoveredState", "votedFor = Optional.of(vote.candidate());", "")));
   }
 
   private static List<Mutant> terms() {
@@ -139,25 +135,23 @@ final class ElectionMutants {
             Scenario.OLD_TERM,
             edit("PeerState", "stage(new TermStarted(newer));", "")),
         mutant(
-                "only a follower accepts a newer term",
-                "§5.1",
-                Scenario.CHAOS,
-                edit(
-                    "Role",
-                    "if (message.term().isNewerThan(state.term())) {",
-                    "if (message.term().isNewerThan(state.term())"
-                        + " && name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {"))
-            .withFirstSeed(3),
+            "only a follower accepts a newer term",
+            "§5.1",
+            Scenario.REPLY_OF_NEWER_TERM,
+            edit(
+                "Role",
+                "if (message.term().isNewerThan(state.term())) {",
+                "if (message.term().isNewerThan(state.term())"
+                    + " && name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {")),
         mutant(
-                "entries of a leader of an older term are accepted",
-                "§5.1",
-                Scenario.CHAOS,
-                edit(
-                    "Role",
-                    "|| message instanceof PreVoteReply",
-                    "|| message instanceof PreVoteReply || message instanceof"
-                        + " PeerMessage.AppendEntries"))
-            .withFirstSeed(3),
+            "entries of a leader of an older term are accepted",
+            "§5.1",
+            Scenario.APPEND_ENTRIES,
+            edit(
+                "Role",
+                "|| message instanceof PreVoteReply",
+                "|| message instanceof PreVoteReply || message instanceof"
+                    + " PeerMessage.AppendEntries")),
         mutant(
             "a peer becomes a candidate without a pre-vote",
             "thesis §9.6",
@@ -177,14 +171,13 @@ final class ElectionMutants {
                 "peer.leaderContact().heard(from); electionTimer.restart();",
                 "peer.leaderContact().heard(from);")),
         mutant(
-                "a new leader appends no entry of its own term",
-                "§8",
-                Scenario.CHAOS,
-                edit(
-                    "Leader",
-                    "scheduleHeartbeat();"
-                        + " replicator.append(features.firstEntry(LogEntry.noOp(term)));",
-                    "scheduleHeartbeat();"))
-            .withFirstSeed(5));
+            "a new leader appends no entry of its own term",
+            "§8",
+            Scenario.NEW_LEADER,
+            edit(
+                "Leader",
+                "scheduleHeartbeat();"
+                    + " replicator.append(features.firstEntry(LogEntry.noOp(term)));",
+                "scheduleHeartbeat();")));
   }
 }

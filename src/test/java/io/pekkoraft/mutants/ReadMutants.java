@@ -20,14 +20,13 @@ final class ReadMutants {
                 "reads.isFreshEnough(request.consistency(), successorMayTakeOver)",
                 "true")),
         mutant(
-                "a leader answers a read before an entry of its own term is committed",
-                "thesis §6.4",
-                Scenario.READS,
-                edit(
-                    "LeaderReads",
-                    "state.log().committed().max(firstOwnIndex)",
-                    "state.log().committed()"))
-            .withFirstSeed(16),
+            "a leader answers a read before an entry of its own term is committed",
+            "thesis §6.4",
+            Scenario.READ_AT_NEW_LEADER,
+            edit(
+                "LeaderReads",
+                "state.log().committed().max(firstOwnIndex)",
+                "state.log().committed()")),
         mutant(
             "a reply to an earlier heartbeat round confirms a later read",
             "thesis §6.4",
@@ -49,14 +48,13 @@ final class ReadMutants {
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
-                "a follower answers a read without asking the leader for the read index",
-                "thesis §6.4",
-                Scenario.READS,
-                edit(
-                    "Role",
-                    "peer.readReplies().isFreshEnough(request.consistency())",
-                    "request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower"))
-            .withFirstSeed(3),
+            "a follower answers a read without asking the leader for the read index",
+            "thesis §6.4",
+            Scenario.FOLLOWER_READ,
+            edit(
+                "Role",
+                "peer.readReplies().isFreshEnough(request.consistency())",
+                "request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower")),
         mutant(
             "a follower answers a linearizable read of its own node without a read index",
             "thesis §6.4",
@@ -105,20 +103,18 @@ final class ReadMutants {
                 "isWithin(reached, stale.maxStaleness(), now);",
                 "reached != null;")),
         mutant(
-                "a lease starts 50 ms after its heartbeat round begins",
-                "thesis §6.4.1",
-                Scenario.LEASE,
-                edit(
-                    "HeartbeatRounds",
-                    "confirmedRoundStart = roundStart.getValue();",
-                    "confirmedRoundStart = roundStart.getValue() + 50_000_000L;"))
-            .withFirstSeed(6),
+            "a lease starts 50 ms after its heartbeat round begins",
+            "thesis §6.4.1",
+            Scenario.END_OF_LEASE,
+            edit(
+                "HeartbeatRounds",
+                "confirmedRoundStart = roundStart.getValue();",
+                "confirmedRoundStart = roundStart.getValue() + 50_000_000L;")),
         mutant(
-                "a follower grants a vote while its leader may still hold a lease",
-                "thesis §6.4.1",
-                Scenario.RENEWED_LEASE,
-                edit("Role", "&& mayHaveActiveLeader() && !request.transfer();", "&& false;"))
-            .withFirstSeed(15),
+            "a follower grants a vote while its leader may still hold a lease",
+            "thesis §6.4.1",
+            Scenario.LEASE_PROMISE,
+            edit("Role", "&& mayHaveActiveLeader() && !request.transfer();", "&& false;")),
         mutant(
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",

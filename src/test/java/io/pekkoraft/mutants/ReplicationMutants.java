@@ -26,26 +26,24 @@ final class ReplicationMutants {
                     + " && at(position.index()).equals(position));",
                 "lastIndex().isAtLeast(position.index());")),
         mutant(
-                "a conflicting entry is not truncated",
-                "§5.3",
-                Scenario.CHAOS,
-                edit(
-                    "RaftLog",
-                    "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
-                    "if (false) {"))
-            .withFirstSeed(7),
+            "a conflicting entry is not truncated",
+            "§5.3",
+            Scenario.APPEND_ENTRIES,
+            edit(
+                "RaftLog",
+                "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
+                "if (false) {")),
         mutant(
-                "AppendEntries truncates later entries although they do not conflict",
-                "§5.3",
-                Scenario.CHAOS,
-                edit(
-                    "RaftLog",
-                    "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
-                    "if (lastIndex().isAfter(index)) { truncateFrom(index.next()); return new"
-                        + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
-                        + " return new Appended(false, index.next(),"
-                        + " addAll(batch.drop(alreadyInLog)));"))
-            .withFirstSeed(3),
+            "AppendEntries truncates later entries although they do not conflict",
+            "§5.3",
+            Scenario.APPEND_ENTRIES,
+            edit(
+                "RaftLog",
+                "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
+                "if (lastIndex().isAfter(index)) { truncateFrom(index.next()); return new"
+                    + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
+                    + " return new Appended(false, index.next(),"
+                    + " addAll(batch.drop(alreadyInLog)));")),
         mutant(
             "entries are acknowledged before they are durable",
             "thesis §10.2.1",
@@ -85,26 +83,24 @@ final class ReplicationMutants {
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex())")),
         mutant(
-                "an entry of an older term is committed by counting replicas",
-                "§5.4.2",
-                Scenario.FIGURE_8,
-                edit("CommitRule", "&& log.at(stored).term().equals(term)", ""))
-            .withFirstSeed(122),
+            "an entry of an older term is committed by counting replicas",
+            "§5.4.2",
+            Scenario.ENTRY_OF_OLDER_TERM,
+            edit("CommitRule", "&& log.at(stored).term().equals(term)", "")),
         mutant(
             "a leader counts its own entries before they are on disk",
             "thesis §10.2.1",
             Scenario.LOST_TAIL,
             edit("Leader", "? peer.persistence().durableIndex()", "? state.log().lastIndex()")),
         mutant(
-                "a leader counts an acknowledgement from an older term",
-                "§5.3",
-                Scenario.LATE_ACKNOWLEDGEMENT,
-                edit(
-                    "Role",
-                    "|| message instanceof PreVoteReply",
-                    "|| message instanceof PreVoteReply || message instanceof"
-                        + " PeerMessage.AppendAccepted"))
-            .withFirstSeed(4),
+            "a leader counts an acknowledgement from an older term",
+            "§5.3",
+            Scenario.REPLY_OF_OLDER_TERM,
+            edit(
+                "Role",
+                "|| message instanceof PreVoteReply",
+                "|| message instanceof PreVoteReply || message instanceof"
+                    + " PeerMessage.AppendAccepted")),
         mutant(
             "the match index advances to the last sent entry, not the last acknowledged one",
             "§5.3",

@@ -50,6 +50,46 @@ enum Scenario implements SeededScenario {
   READS_OWN_WRITES(10, ClientScenarios::readsOwnWrites),
   EVICTED_SESSION(20, ClientScenarios::evictedSession),
   COMMANDS_WITHOUT_SESSION(100, ClientScenarios::commandsWithoutSession),
+  REQUEST_VOTE(1, new UnitTests("core.raft.figure2.RequestVoteTest")),
+  APPEND_ENTRIES(1, new UnitTests("core.raft.figure2.AppendEntriesTest")),
+  ENTRY_OF_OLDER_TERM(1, new UnitTests("core.raft.figure2.LeaderRulesTest#figure8")),
+  TERM_ON_STALLED_DISK(
+      1, new UnitTests("core.raft.role.FollowerTest$Appends#replyWaitsForTheTerm")),
+  VOTE_IN_SAME_TERM(1, new UnitTests("core.raft.role.CandidateTest$PreCandidates#keepsItsVote")),
+  NEW_LEADER(1, new UnitTests("core.raft.role.LeaderTest$BecomingLeader#stampsItsNoOp")),
+  READ_AT_NEW_LEADER(
+      1, new UnitTests("core.raft.role.LeaderTest$BecomingLeader#readWaitsForTheNoOp")),
+  REPLY_OF_OLDER_TERM(1, new UnitTests("core.raft.role.LeaderTest$WhileLeading#ignoresOldReplies")),
+  REPLY_OF_NEWER_TERM(
+      1, new UnitTests("core.raft.role.LeaderTest$SteppingDown#stepsDownOnARejection")),
+  REPLACED_ENTRY(1, new UnitTests("core.raft.role.LeaderTest$SteppingDown#entryOfAnotherLeader")),
+  STAGED_TRUNCATION(1, new UnitTests("core.raft.persistence.StagedEventsTest#keepsTheOrder")),
+  REPLAYED_TRUNCATION(1, new UnitTests("core.raft.persistence.RecoveredStateTest")),
+  FOLLOWER_READ(1, new UnitTests("core.raft.follower.FollowerReadsTest#waitsForTheReadIndex")),
+  END_OF_LEASE(1, new UnitTests("core.raft.leader.LeaderReadsTest#answersDuringTheLease")),
+  LEASE_PROMISE(1, new UnitTests("core.raft.peer.LeasePromiseTest#promisesTheLeadersLease")),
+  PROMISE_ON_STALLED_DISK(1, new UnitTests("core.raft.peer.LeasePromiseTest#promiseIsDurable")),
+  EXPIRED_SESSION(1, new UnitTests("core.raft.rules.session.SessionTableTest#staysExpired")),
+  RESTORED_SESSION(1, new UnitTests("core.raft.rules.apply.SessionApplierTest#restored")),
+  RESENT_COMMAND(1, new UnitTests("core.group.client.RaftClientActorTest$Retries#resends")),
+  EXPIRY_AFTER_RESEND(
+      1, new UnitTests("core.group.client.RaftClientActorTest$SessionExpiry#sentTwice")),
+  UNANSWERED_COMMAND(1, new UnitTests("core.group.client.RaftClientActorTest$Results#unknown")),
+  REFUSED_COMMAND(1, new UnitTests("core.group.client.RequestRetrierTest#noRetryAfterTimeout")),
+  AT_MOST_ONCE(1, new UnitTests("core.group.client.RequestRetrierTest#once")),
+  COMPACTION(1, new UnitTests("core.raft.peer.PeerSnapshotsTest$Taking#compactsWhenDurable")),
+  SNAPSHOT_POSITION(
+      1, new UnitTests("core.raft.peer.PeerSnapshotsTest$Taking#endsAtTheLastAppliedEntry")),
+  SNAPSHOT_ON_STALLED_DISK(
+      1,
+      new UnitTests("core.raft.follower.SnapshotInstallerTest$Installing#acknowledgesWhenDurable")),
+  ROUND_AFTER_SNAPSHOT(
+      1, new UnitTests("core.raft.follower.SnapshotInstallerTest$Installing#roundsWait")),
+  INSTALLED_SNAPSHOT(
+      1, new UnitTests("core.raft.follower.SnapshotInstallerTest$Installing#installsAtomically")),
+  DISCARDED_ENTRIES(
+      1, new UnitTests("core.raft.leader.LeaderSnapshotsTest$Sending#beginsWithAProbe")),
+  LOST_CHUNKS(1, new UnitTests("core.raft.rules.snapshot.SnapshotSenderTest#silentFollower")),
   TIMERS(20, TimerChaos::run),
   TIMER_RULES(1, new UnitTests("core.raft.rules.apply.TimerApplierTest")),
   ANNOUNCED_COMMIT(1, new UnitTests("core.raft.leader.AnnouncedCommitTest")),

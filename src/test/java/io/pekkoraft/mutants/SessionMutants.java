@@ -47,16 +47,15 @@ final class SessionMutants {
             Scenario.PIPELINED_COMMANDS,
             edit("SessionTable", "return SessionDecision.OUT_OF_ORDER;", "")),
         mutant(
-                "a command of an expired session creates the session again",
-                AT_MOST_ONCE_RULE,
-                Scenario.EXPIRING_SESSIONS,
-                edit(
-                    "SessionTable",
-                    "if (session == null) { return SessionDecision.EXPIRED; }",
-                    "if (session == null) { session = new Session(number.session(), "
-                        + "clock, new CachedReplies(number.lowestUnanswered())); "
-                        + "add(session); }"))
-            .withFirstSeed(4),
+            "a command of an expired session creates the session again",
+            AT_MOST_ONCE_RULE,
+            Scenario.EXPIRED_SESSION,
+            edit(
+                "SessionTable",
+                "if (session == null) { return SessionDecision.EXPIRED; }",
+                "if (session == null) { session = new Session(number.session(), "
+                    + "clock, new CachedReplies(number.lowestUnanswered())); "
+                    + "add(session); }")),
         mutant(
             "sessions expire by each peer's own clock",
             AT_MOST_ONCE_RULE,
@@ -81,53 +80,49 @@ final class SessionMutants {
                 "sessions.decide(number, nowMillis);",
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
-                "the sessions in a snapshot are not restored",
-                AT_MOST_ONCE_RULE,
-                Scenario.EXPIRING_SESSIONS,
-                edit(
-                    "Applier",
-                    "sessions.restore(SessionTable.decode(snapshot.sessions()));",
-                    "sessions.restore(new SessionTable());"))
-            .withFirstSeed(3));
+            "the sessions in a snapshot are not restored",
+            AT_MOST_ONCE_RULE,
+            Scenario.RESTORED_SESSION,
+            edit(
+                "Applier",
+                "sessions.restore(SessionTable.decode(snapshot.sessions()));",
+                "sessions.restore(new SessionTable());")));
   }
 
   private static List<Mutant> clients() {
     return List.of(
         mutant(
-                "each attempt to send a command has its own serial number",
-                AT_MOST_ONCE_RULE,
-                Scenario.EXPIRING_SESSIONS,
-                edit(
-                    "ClientCommands",
-                    "commandSequence.serialNumber(sequence)",
-                    "commandSequence.serialNumberOfAttempt()"),
-                edit(
-                    "CommandSequence",
-                    "SessionId session() {",
-                    "long attempts; SerialNumber serialNumberOfAttempt() { attempts++; return new"
-                        + " SerialNumber(session, attempts, attempts); } SessionId session() {"))
-            .withFirstSeed(3),
+            "each attempt to send a command has its own serial number",
+            AT_MOST_ONCE_RULE,
+            Scenario.RESENT_COMMAND,
+            edit(
+                "ClientCommands",
+                "commandSequence.serialNumber(sequence)",
+                "commandSequence.serialNumberOfAttempt()"),
+            edit(
+                "CommandSequence",
+                "SessionId session() {",
+                "long attempts; SerialNumber serialNumberOfAttempt() { attempts++; return new"
+                    + " SerialNumber(session, attempts, attempts); } SessionId session() {")),
         mutant(
-                "a command that may have taken effect is sent again in a new session",
-                AT_MOST_ONCE_RULE,
-                Scenario.EXPIRING_SESSIONS,
-                edit("ClientCommands", "if (hadNoEffect) {", "if (true) {"))
-            .withFirstSeed(46),
+            "a command that may have taken effect is sent again in a new session",
+            AT_MOST_ONCE_RULE,
+            Scenario.EXPIRY_AFTER_RESEND,
+            edit("ClientCommands", "if (hadNoEffect) {", "if (true) {")),
         mutant(
             "a new session begins before the commands of the expired one have ended",
             ORDER_RULE,
             Scenario.PIPELINED_COMMANDS,
             edit("ClientCommands", "&& !lastUsed.isIdle()", "&& false")),
         mutant(
-                "a command that timed out is reported as never sent",
-                "§8",
-                Scenario.EXPIRING_SESSIONS,
-                edit(
-                    "ClientCommands",
-                    "hadNoEffect ? requests.noEffectError(refusal, submission.timeout()) :"
-                        + " requests.outcomeUnknownError(submission.timeout())",
-                    "requests.noEffectError(refusal, submission.timeout())"))
-            .withFirstSeed(11),
+            "a command that timed out is reported as never sent",
+            "§8",
+            Scenario.UNANSWERED_COMMAND,
+            edit(
+                "ClientCommands",
+                "hadNoEffect ? requests.noEffectError(refusal, submission.timeout()) :"
+                    + " requests.outcomeUnknownError(submission.timeout())",
+                "requests.noEffectError(refusal, submission.timeout())")),
         mutant(
             "a client assumes that an unanswered attempt had no effect",
             AT_MOST_ONCE_RULE,
@@ -137,25 +132,20 @@ final class SessionMutants {
                 "void outcomeUnknown(int attempt, long retryAt) {",
                 "void outcomeUnknown(int attempt, long retryAt) { unresolvedAttempts--;")),
         mutant(
-                "a client sends a command again after its timeout",
-                "§8",
-                Scenario.EXPIRING_SESSIONS,
-                edit(
-                    "RequestRetrier",
-                    "if (request.isPastDeadline(now)) { pending.remove(number);",
-                    "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
-                        + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
-                        + "pending.remove(number);"))
-            .withFirstSeed(11),
+            "a client sends a command again after its timeout",
+            "§8",
+            Scenario.REFUSED_COMMAND,
+            edit(
+                "RequestRetrier",
+                "if (request.isPastDeadline(now)) { pending.remove(number);",
+                "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
+                    + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
+                    + "pending.remove(number);")),
         mutant(
-                "a command without a session is sent again although it may have taken effect",
-                "§8",
-                Scenario.COMMANDS_WITHOUT_SESSION,
-                edit(
-                    "RequestRetrier",
-                    "if (request.retry() == Retry.AT_MOST_ONCE) {",
-                    "if (false) {"))
-            .withFirstSeed(15),
+            "a command without a session is sent again although it may have taken effect",
+            "§8",
+            Scenario.AT_MOST_ONCE,
+            edit("RequestRetrier", "if (request.retry() == Retry.AT_MOST_ONCE) {", "if (false) {")),
         mutant(
             "a read ignores the client's own writes",
             SESSION_READS_RULE,

@@ -76,28 +76,26 @@ final class SnapshotMutants {
             Scenario.SNAPSHOT_FILES,
             edit("SnapshotWriter", "neededIds.addAll(newSnapshots);", "")),
         mutant(
-                "the log is discarded beyond the snapshot",
-                "§7",
-                Scenario.SNAPSHOTS,
-                edit(
-                    "PeerSnapshots",
-                    "state.discardThrough(taken.meta().position().index());",
-                    "state.discardThrough(state.log().committed());"))
-            .withFirstSeed(11));
+            "the log is discarded beyond the snapshot",
+            "§7",
+            Scenario.COMPACTION,
+            edit(
+                "PeerSnapshots",
+                "state.discardThrough(taken.meta().position().index());",
+                "state.discardThrough(state.log().committed());")));
   }
 
   private static List<Mutant> content() {
     return List.of(
         mutant(
-                "a snapshot is labeled with the last log index, not the last applied index",
-                "§7",
-                Scenario.SNAPSHOTS,
-                edit(
-                    "PeerSnapshots",
-                    "this::write,",
-                    "frozen -> write(new CapturedState(state.log().last(),"
-                        + " frozen.machineState(), frozen.sessions(), frozen.runtime())),"))
-            .withFirstSeed(10),
+            "a snapshot is labeled with the last log index, not the last applied index",
+            "§7",
+            Scenario.SNAPSHOT_POSITION,
+            edit(
+                "PeerSnapshots",
+                "this::write,",
+                "frozen -> write(new CapturedState(state.log().last(),"
+                    + " frozen.machineState(), frozen.sessions(), frozen.runtime())),")),
         mutant(
             "a snapshot does not contain the configuration",
             "§6",
@@ -112,14 +110,13 @@ final class SnapshotMutants {
   private static List<Mutant> installing() {
     return List.of(
         mutant(
-                "a snapshot is acknowledged before the journal refers to it",
-                "§7",
-                Scenario.SNAPSHOTS,
-                edit(
-                    "SnapshotInstaller",
-                    "outbox.sendWhenDurable(to, reply(ack.get()))",
-                    "outbox.sendNow(to, reply(ack.get()))"))
-            .withFirstSeed(3),
+            "a snapshot is acknowledged before the journal refers to it",
+            "§7",
+            Scenario.SNAPSHOT_ON_STALLED_DISK,
+            edit(
+                "SnapshotInstaller",
+                "outbox.sendWhenDurable(to, reply(ack.get()))",
+                "outbox.sendNow(to, reply(ack.get()))")),
         mutant(
             "a follower keeps conflicting entries after it installs a snapshot",
             "Figure 13, steps 6 and 7",
@@ -137,32 +134,29 @@ final class SnapshotMutants {
                 "new LogTruncated(position.index().next())",
                 "new LogTruncated(log.firstIndex())")),
         mutant(
-                "a follower replies to its leader before the installation of a snapshot is durable",
-                "thesis §10.2.1",
-                Scenario.SNAPSHOTS,
-                edit("PeerState", "compact(snapshot); raiseReplyBarrier();", "compact(snapshot);"))
-            .withFirstSeed(504),
+            "a follower replies to its leader before the installation of a snapshot is durable",
+            "thesis §10.2.1",
+            Scenario.ROUND_AFTER_SNAPSHOT,
+            edit("PeerState", "compact(snapshot); raiseReplyBarrier();", "compact(snapshot);")),
         mutant(
-                "a snapshot replaces the log but not the state",
-                "§7",
-                Scenario.SNAPSHOTS,
-                edit("PeerSnapshots", "applier.restore(loaded.at(meta.position()));", ""))
-            .withFirstSeed(3));
+            "a snapshot replaces the log but not the state",
+            "§7",
+            Scenario.INSTALLED_SNAPSHOT,
+            edit("PeerSnapshots", "applier.restore(loaded.at(meta.position()));", "")));
   }
 
   private static List<Mutant> sending() {
     return List.of(
         mutant(
-                "a leader sends no snapshot in place of entries that it has deleted",
-                "§7",
-                Scenario.SNAPSHOTS,
-                edit(
-                    "FollowerCatchUp",
-                    "if (result instanceof EntriesNotRead &&"
-                        + " request.index().equals(progress.next())) {",
-                    "if (result instanceof EntriesNotRead) { return Optional.empty(); } if (false)"
-                        + " {"))
-            .withFirstSeed(3),
+            "a leader sends no snapshot in place of entries that it has deleted",
+            "§7",
+            Scenario.DISCARDED_ENTRIES,
+            edit(
+                "FollowerCatchUp",
+                "if (result instanceof EntriesNotRead &&"
+                    + " request.index().equals(progress.next())) {",
+                "if (result instanceof EntriesNotRead) { return Optional.empty(); } if (false)"
+                    + " {")),
         mutant(
             "a leader sends truncated entries from its journal",
             "§5.3",
@@ -191,14 +185,13 @@ final class SnapshotMutants {
                 "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
                 "if (true) {")),
         mutant(
-                "lost chunks of a snapshot are never sent again",
-                "§7",
-                Scenario.SNAPSHOTS,
-                edit(
-                    "SnapshotSender",
-                    "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"
-                        + " {",
-                    "if (false) {"))
-            .withFirstSeed(38));
+            "lost chunks of a snapshot are never sent again",
+            "§7",
+            Scenario.LOST_CHUNKS,
+            edit(
+                "SnapshotSender",
+                "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"
+                    + " {",
+                "if (false) {")));
   }
 }

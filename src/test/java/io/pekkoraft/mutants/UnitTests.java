@@ -8,7 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -52,6 +54,16 @@ record UnitTests(String selector) implements LongConsumer {
   @Override
   public void accept(long seed) {
     var type = type();
+    methods(type, BeforeAll.class).forEach(setUp -> ReflectionSupport.invokeMethod(setUp, null));
+    try {
+      runTests(type, seed);
+    } finally {
+      methods(type, AfterAll.class)
+          .forEach(tearDown -> ReflectionSupport.invokeMethod(tearDown, null));
+    }
+  }
+
+  private void runTests(Class<?> type, long seed) {
     for (var test : tests()) {
       var instance = newInstance(type);
       injectTempDirs(instance);

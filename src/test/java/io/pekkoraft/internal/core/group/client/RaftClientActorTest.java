@@ -55,6 +55,7 @@ class RaftClientActorTest {
 
   private static void assertFailed(
       TestInbox<StatusReply<String>> caller, Class<? extends RaftException> type) {
+    assertThat(caller.hasMessages()).as("the caller has a reply").isTrue();
     assertThat(caller.receiveMessage().getError()).isInstanceOf(type);
   }
 

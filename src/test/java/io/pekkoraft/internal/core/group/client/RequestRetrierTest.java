@@ -233,6 +233,17 @@ class RequestRetrierTest {
   }
 
   @Test
+  @DisplayName("a request that times out while it waits for its retry is not sent again")
+  void noRetryAfterTimeout() {
+    requests.markLeader(PEERS.get(0));
+    ask(Retry.UNTIL_DEADLINE);
+    failOldest(new NotLeader(Optional.empty()));
+    advanceTime(TIMEOUT);
+    assertThat(outcomes).containsExactly(TimedOut.WITHOUT_EFFECT);
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
   @DisplayName(
       "a timeout reports no effect if the request was never sent, and an unknown outcome if it was")
   void timedOut() {

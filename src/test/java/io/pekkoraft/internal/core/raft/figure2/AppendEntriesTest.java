@@ -66,6 +66,7 @@ class AppendEntriesTest extends ProbedGroup {
     givenFollower(disk(1, 1, 1, 1));
     p1.stallDisk(); // The reply needs no write.
     p1.tell(new AppendEntries(term(1), P2, index(0), term(0), List.of(entry(1, "c1")), index(0)));
+    assertThat(p1.status().lastIndex()).isEqualTo(index(3));
     p2.expectMessage(new AppendAccepted(term(1), P1, index(1)));
     p1.resumeDisk();
     assertThat(p1.persisted()).isEqualTo(disk(1, 1, 1, 1));

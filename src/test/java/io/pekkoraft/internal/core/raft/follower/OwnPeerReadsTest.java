@@ -48,6 +48,7 @@ class OwnPeerReadsTest {
   }
 
   private static void assertRedirected(TestInbox<StatusReply<String>> read) {
+    assertThat(read.hasMessages()).as("the read is answered").isTrue();
     assertThat(read.receiveMessage().getError())
         .isInstanceOfSatisfying(NotLeader.class, it -> assertThat(it.leader()).contains(P2));
   }

@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.core.raft.role.SampleGroup.append;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.at;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.entries;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.entry;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.inRound;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.incarnationOf;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.term;
@@ -309,7 +310,8 @@ class SnapshotInstallerTest {
       var attempt = receivesAllChunks(follower);
       follower.diskStalls();
       follower.receives(
-          snapshotReceived(attempt), append(2, P2, at(term(2), index(5)), 5, entry(2, "e")));
+          snapshotReceived(attempt),
+          inRound(1, append(2, P2, at(term(2), index(5)), 5, entry(2, "e"))));
       follower.sendsNothing();
       follower.diskRecovers();
       assertThat(follower.sent()).hasSize(2);

@@ -6,6 +6,7 @@ import static io.pekkoraft.internal.core.raft.role.SampleGroup.P2;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.P3;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.append;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.at;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.inRound;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.preVoteReply;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.requestVote;
@@ -52,7 +53,8 @@ class LeasePromiseTest {
   void promiseIsDurable() {
     var voter = given().inTerm(3).follower();
     voter.diskStalls();
-    voter.receives(withLease(Duration.ofSeconds(1), append(3, P3, at(term(0), index(0)))));
+    voter.receives(
+        inRound(1, withLease(Duration.ofSeconds(1), append(3, P3, at(term(0), index(0))))));
     voter.sendsNothing();
     voter.diskRecovers();
     assertThat(voter.sentTo(P3, AppendAccepted.class)).isNotEmpty();

@@ -95,6 +95,18 @@ class PeerSnapshotsTest {
     }
 
     @Test
+    @DisplayName(
+        "a snapshot has the position of the last applied entry, although the log is longer")
+    void endsAtTheLastAppliedEntry() {
+      var peer = follower(FREQUENT_SNAPSHOTS);
+      peer.receives(
+          append(1, P2, at(term(0), index(0)), 3, entries(1, 1, 1, 1).toArray(LogEntry[]::new)));
+      assertThat(peer.drainSnapshotWrites(Take.class))
+          .extracting(take -> take.state().position())
+          .containsExactly(at(term(1), index(3)));
+    }
+
+    @Test
     @DisplayName("the next snapshot is not taken before the previous one is written")
     void oneAtATime() {
       var peer = follower(FREQUENT_SNAPSHOTS);

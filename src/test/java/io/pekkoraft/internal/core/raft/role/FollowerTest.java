@@ -54,6 +54,17 @@ class FollowerTest {
     }
 
     @Test
+    @DisplayName("a heartbeat of a newer term is answered only when that term is durable")
+    void replyWaitsForTheTerm() {
+      var follower = given().inTerm(1).follower();
+      follower.diskStalls();
+      follower.receives(inRound(1, append(2, P2, at(term(0), index(0)))));
+      follower.sendsNothing();
+      follower.diskRecovers();
+      follower.sends(P2, accepted(P1, term(2), 0));
+    }
+
+    @Test
     @DisplayName("entries that arrive during a write are written together in one peer event")
     void batchesEntriesDuringAWrite() {
       var follower = given().inTerm(1).follower();

@@ -25,6 +25,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.EntriesAppended;
@@ -301,9 +302,12 @@ class LeaderTest {
       var leader = given().leader();
       var lost = leader.receivesProposal("x");
       leader.receives(append(2, P2, at(term(1), index(1)), 2, entry(2, "y")));
-      assertThat(lost.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
-      assertThat(lost.hasMessages()).isFalse();
+      assertThat(lost.getAllReceived())
+          .singleElement()
+          .matches(reply -> reply.isError() && reply.getError() instanceof OutcomeUnknown);
       assertThat(leader.commitIndex()).isEqualTo(2);
+      var state = leader.receivesRead("?", ReadConsistency.atLeast(index(2)));
+      assertThat(state.receiveMessage().getValue()).isEqualTo("y");
     }
   }
 

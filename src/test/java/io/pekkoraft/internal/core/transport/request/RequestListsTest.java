@@ -254,6 +254,7 @@ class RequestListsTest {
   }
 
   private static Throwable errorOf(CompletableFuture<Object> outcome) {
+    assertThat(outcome).isCompleted();
     return ((StatusReply<?>) outcome.resultNow()).getError();
   }
 

@@ -126,6 +126,23 @@ class SessionApplierTest {
   }
 
   @Test
+  @DisplayName(
+      "a peer that has restored a snapshot recognizes a command that the snapshot includes")
+  void restored() {
+    var command = command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(1), "a");
+    peer.apply(open(0));
+    peer.apply(command);
+
+    var other = new Peer();
+    var snapshot = peer.applier.captureState(state -> state);
+    other.log.installSnapshot(snapshot.position());
+    other.applier.restore(snapshot);
+
+    assertThat(other.apply(command).result()).isEqualTo("a");
+    assertThat(other.state()).isEqualTo("a");
+  }
+
+  @Test
   @DisplayName("a command of a session that was never opened is not applied")
   void neverOpened() {
     assertFailure(
