@@ -96,10 +96,9 @@ final class DowningMutants {
             ClusterScenario.HARMLESS_FAULTS,
             edit("DowningNode", "lease.onResumed(now);", "")),
         mutant(
-                "downing: a slow member gets no longer lease",
-                NO_HARM,
-                ClusterScenario.HARMLESS_FAULTS,
-                edit("MemberLease", "GAPS_PER_LEASE = 4", "GAPS_PER_LEASE = 0"))
-            .withFirstSeed(8));
+            "downing: a slow member gets no longer lease",
+            NO_HARM,
+            ClusterScenario.LEASE_RULES,
+            edit("MemberLease", "GAPS_PER_LEASE = 4", "GAPS_PER_LEASE = 0")));
   }
 }

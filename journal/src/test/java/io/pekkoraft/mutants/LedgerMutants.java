@@ -30,11 +30,10 @@ final class LedgerMutants {
             JournalScenario.LEDGERS,
             edit(HOLDS, "hold.processedTo() < offset", "hold.processedTo() == 0")),
         mutant(
-                "ledger: a deletion does not wait for a rebuild",
-                EXACT,
-                JournalScenario.LEDGERS,
-                edit("ProjectionHolds", "projection.live()", "List.of(projection)"))
-            .withFirstSeed(3),
+            "ledger: a deletion does not wait for a rebuild",
+            EXACT,
+            JournalScenario.REBUILD_RULES,
+            edit("ProjectionHolds", "projection.live()", "List.of(projection)")),
         mutant(
             "ledger: a deletion waits for ever for a paused projection",
             "own: the erasure deadline holds",

@@ -29,11 +29,10 @@ final class OrderMutants {
             JournalScenario.SKEWED_CLOCKS,
             edit(WATERMARK, "uncommitted.getFirst()", "clock.now()")),
         mutant(
-                "a deposed writer promises a watermark above its ceiling",
-                PROMISE,
-                JournalScenario.SKEWED_CLOCKS,
-                edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
-            .withFirstSeed(2),
+            "a deposed writer promises a watermark above its ceiling",
+            PROMISE,
+            JournalScenario.WATERMARK,
+            edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept")),
         mutant(
             "the next writer begins below the ceiling of the watermarks",
             PROMISE,

@@ -29,11 +29,10 @@ final class TableMutants {
             JournalScenario.OVERLAPPING_RANGES,
             edit("CommitRules", "allMatch(this::isUnchanged)", "allMatch(any -> true)")),
         mutant(
-                "view: a range is checked only by the number of its rows",
-                SERIAL,
-                JournalScenario.OVERLAPPING_RANGES,
-                edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()"))
-            .withFirstSeed(6),
+            "view: a range is checked only by the number of its rows",
+            SERIAL,
+            JournalScenario.VIEW_CHANGE,
+            edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()")),
         mutant(
             "view: a range is checked only by its newest row",
             SERIAL,

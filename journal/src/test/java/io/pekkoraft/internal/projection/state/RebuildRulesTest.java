@@ -62,6 +62,22 @@ class RebuildRulesTest {
   }
 
   @Test
+  @DisplayName("a rebuild holds the deleted events that only the old rows have processed")
+  void holdsDeletedEvents() {
+    start(0, tag("a"));
+    var offset =
+        StoredOffset.initial("a0", false).next(1, Optional.of(SourcePositions.payloadOf(70)));
+    group.execute(new Commit(NAME, 0, List.of(offset), Optional.empty()));
+    beginRebuild();
+    start(1, tag("a"));
+
+    var projection = group.execute(new ReadProjection(NAME, Optional.empty(), false));
+    assertThat(ProjectionHolds.of(List.of(projection)).holds())
+        .extracting(hold -> hold.processedTo())
+        .containsExactlyInAnyOrder(70L, 0L);
+  }
+
+  @Test
   @DisplayName("another tenant can't take a view over by being the first to start in its rebuild")
   void otherTenant() {
     start(0, tag("@one:a"));

@@ -91,6 +91,37 @@ class LeaseRulesTest {
         .map(MemberState::uid);
   }
 
+  /** A quorum answers a renewal without delay. */
+  private void renewedAt(int second) {
+    for (var voter = 1; voter <= 2; voter++) {
+      lease.onGrant(
+          new Grant(
+              TABLE.id(),
+              voter,
+              5,
+              second * SECOND,
+              5 * SECOND,
+              TABLE.version(),
+              TABLE.evictionCount(),
+              LeaseQuorum.of(TABLE),
+              Findings.NONE),
+          second * SECOND);
+    }
+  }
+
+  @Test
+  @DisplayName("a member whose renewals are slow requests a longer lease")
+  void slowRenewals() {
+    for (var second = 1; second <= 30; second++) {
+      renewedAt(second);
+    }
+    assertThat(lease.nanosToRequest(30 * SECOND)).isEqualTo(5 * SECOND);
+
+    renewedAt(32);
+
+    assertThat(lease.nanosToRequest(32 * SECOND)).isEqualTo(8 * SECOND);
+  }
+
   @Test
   @DisplayName(
       "a lease counts from its request, and needs both majorities once a voter knows a move")
