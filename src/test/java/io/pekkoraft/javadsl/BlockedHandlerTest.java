@@ -310,8 +310,10 @@ class BlockedHandlerTest {
     await(client.close());
     await(group.propose(new Add(1))); // The leader has then handled the last resent query.
     released.complete(null);
-    assertThat(await(group.read(new Get()))).isEqualTo(3);
+    var patient = RaftClient.start(group); // It retries until the query has returned.
+    assertThat(await(patient.read(new Get()))).isEqualTo(3);
     assertThat(blockedCalls).hasValue(1);
+    await(patient.close());
     await(group.stop());
   }
 
