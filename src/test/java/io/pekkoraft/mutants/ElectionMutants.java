@@ -33,7 +33,7 @@ final class ElectionMutants {
         mutant(
             "a peer votes twice in a term",
             "§5.2",
-            Scenario.SHORT_TIMEOUTS,
+            Scenario.REQUEST_VOTE,
             edit(
                 "TermAndVote",
                 "return votedFor.isEmpty() || votedFor.get().equals(candidate);",

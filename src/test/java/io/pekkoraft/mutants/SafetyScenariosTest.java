@@ -19,6 +19,7 @@ class SafetyScenariosTest {
   @ParameterizedTest
   @EnumSource(
       names = {
+        "SHORT_TIMEOUTS",
         "FIGURE_8",
         "LATE_ACKNOWLEDGEMENT",
         "LEASE",
@@ -26,7 +27,7 @@ class SafetyScenariosTest {
         "READS",
         "COMMANDS_WITHOUT_SESSION"
       })
-  @DisplayName("the scenarios of commitment, leases and retries pass with every seed")
+  @DisplayName("the scenarios of elections, commitment, leases and retries pass with every seed")
   void passes(Scenario scenario) {
     for (var seed = 1; seed <= Seeds.count(4); seed++) {
       assertThat(scenario.apply(seed)).as("%s, seed %s", scenario, seed).isNull();
