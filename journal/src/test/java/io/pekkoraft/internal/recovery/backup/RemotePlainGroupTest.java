@@ -222,10 +222,12 @@ class RemotePlainGroupTest {
     nodes.start("n1", restored);
     assertThat(await(spawn("n1", "sum").propose(new SumMachine.Add(1)))).isEqualTo(11);
 
+    spawn("n1", "first"); // A backup fails while a restored group does not run.
     backUp("n1", "with-sum");
     nodes.stop("n1");
     nodes.start("n1", restored);
     await(RaftStore.get(nodes.system("n1")).ready());
+    spawn("n1", "first");
     assertThatThrownBy(() -> backUp("n1", "before-spawn")).hasMessageContaining("plain group sum");
   }
 }
