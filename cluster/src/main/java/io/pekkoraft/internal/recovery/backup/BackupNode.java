@@ -137,6 +137,9 @@ public final class BackupNode implements Extension {
         .map(it -> it.survey(others, answers))
         .orElseGet(() -> RemotePlainGroups.surveyAlone(system))
         .thenApply(survey -> {
+          // A node may have the data of a machine group whose name it has not reserved yet.
+          scope.ifPresent(placed ->
+              survey.stopped().keySet().removeAll(placed.placement().machines().states().keySet()));
           lastSurvey = Optional.of(survey);
           return survey;
         });
