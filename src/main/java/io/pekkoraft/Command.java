@@ -19,4 +19,13 @@ package io.pekkoraft;
  *
  * @param <Result> the type of the result
  */
-public interface Command<Result> {}
+public interface Command<Result> {
+  /**
+   * Returns true if only a timer may send this command, as for the expiry of a reservation. If a
+   * client proposes it, the leader rejects it with {@link
+   * RaftException.CommandRefused.Reason#TIMER_COMMAND}. Return a constant.
+   */
+  default boolean onlyForTimers() {
+    return false;
+  }
+}

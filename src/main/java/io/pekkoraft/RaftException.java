@@ -205,7 +205,7 @@ public abstract sealed class RaftException extends RuntimeException {
        * writes. To use it, discard what you have read, and connect a new client.
        */
       OTHER_GROUP,
-      /** The command is a {@link TimerCommand}, which no client may propose. */
+      /** The command is {@linkplain Command#onlyForTimers only for timers}. */
       TIMER_COMMAND
     }
 

@@ -3,7 +3,6 @@ package io.pekkoraft.lock;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
-import io.pekkoraft.TimerCommand;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.Done;
@@ -43,7 +42,12 @@ final class LockProtocol {
    * Removes a claim that was not renewed within its time to live. Only the claim's timer sends this
    * command. The state machine starts that timer, and the Raft group replicates it.
    */
-  record Expire(String lock, String claim) implements TimerCommand<Done>, CborSerializable {}
+  record Expire(String lock, String claim) implements Command<Done>, CborSerializable {
+    @Override
+    public boolean onlyForTimers() {
+      return true;
+    }
+  }
 
   /**
    * Ends the waiting period that follows a restore. No lock is granted during that period, because
@@ -53,7 +57,12 @@ final class LockProtocol {
    * @param restoredAt the log index at which the Raft group was restored. The command does not end
    *     the waiting period of a later restore
    */
-  record Reopen(long restoredAt) implements TimerCommand<Done>, CborSerializable {}
+  record Reopen(long restoredAt) implements Command<Done>, CborSerializable {
+    @Override
+    public boolean onlyForTimers() {
+      return true;
+    }
+  }
 
   record GetClaims(String lock) implements Query<Claims>, CborSerializable {}
 

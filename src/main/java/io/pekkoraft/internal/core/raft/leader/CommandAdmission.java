@@ -9,7 +9,6 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.TimerCommand;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -323,10 +322,10 @@ public final class CommandAdmission {
                   + " its class."),
           e.getCause());
     }
-    if (encoded.readBack() instanceof TimerCommand<?> forged) {
+    if (encoded.readBack() instanceof Command<?> forged && forged.onlyForTimers()) {
       throw new CommandRefused(
           CommandRefused.Reason.TIMER_COMMAND,
-          forged.getClass().getName() + " is a TimerCommand, so only a timer can send it.");
+          "Only a timer can send " + forged.getClass().getName() + ".");
     }
     var payload = encoded.bytes();
     var max =
