@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
+import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -22,11 +24,18 @@ public final class RocksStore implements DiskStore {
     RocksDB.loadLibrary();
   }
 
+  /** The cache is outside the heap, and is shared by all stores of the process. */
+  private static final long CACHE_BYTES = 128 << 20;
+
   private static final Options OPTIONS =
       new Options()
           .setCreateIfMissing(true)
           // Each change looks up the former value. The filters skip the tables that lack its key.
-          .setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(new BloomFilter()))
+          .setTableFormatConfig(
+              new BlockBasedTableConfig()
+                  .setFilterPolicy(new BloomFilter())
+                  .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
+                  .setBlockCache(new LRUCache(CACHE_BYTES)))
           .setMemtableWholeKeyFiltering(true)
           .setMemtablePrefixBloomSizeRatio(0.02)
           .setCompressionType(CompressionType.NO_COMPRESSION)
