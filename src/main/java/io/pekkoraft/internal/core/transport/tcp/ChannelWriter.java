@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class ChannelWriter extends ChannelInboundHandlerAdapter {
   private final Channel channel;
   private final SendQueue queue = new SendQueue();
+  private final LinkSpeed speed = new LinkSpeed();
   private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
 
   ChannelWriter(Channel channel) {
@@ -61,11 +62,13 @@ final class ChannelWriter extends ChannelInboundHandlerAdapter {
     // Reset the flag before draining the queue, so that a frame added later schedules another
     // flush.
     isFlushScheduled.set(false);
+    var now = System.nanoTime();
     while (channel.isWritable()) {
-      var frame = queue.poll();
+      var frame = queue.poll(speed.isFast(now));
       if (frame == null) {
         break;
       }
+      speed.sent(frame.readableBytes(), now);
       channel.write(frame, channel.voidPromise());
       if (!channel.isWritable()) {
         channel.flush();

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *       stream are still waiting.
  *   <li>The streams with waiting frames take turns.
  *   <li>A large frame is split into fragments, and small frames of other streams are sent between
- *       the fragments. {@link FrameAssembler} reassembles the frame on the receiving node.
+ *       the fragments. {@link FrameAssembler} reassembles the frame on the receiving node. On a
+ *       fast link, only frames above {@link #MAX_WHOLE_BYTES} are split.
  * </ul>
  *
  * <p>The size of the queue is limited, so the caller must call {@link #admit} before it adds a
@@ -37,6 +38,12 @@ final class SendQueue {
   private static final int HARD_LIMIT_BYTES = 2 * SOFT_LIMIT_BYTES;
   private static final int SHORT_LANE_BYTES = 256 << 10;
   private static final int MAX_URGENT_BYTES = 4 << 20;
+
+  /**
+   * The largest frame that a fast link carries unsplit, which saves a copy and a checksum on each
+   * side. A full batch of log entries fits.
+   */
+  static final int MAX_WHOLE_BYTES = 160 << 10;
 
   private final Backlog urgent = new Backlog(MessageStream.CONTROL);
   private final Map<MessageStream, Backlog> backlogs = new HashMap<>();
@@ -115,8 +122,10 @@ final class SendQueue {
   /**
    * Removes and returns the next frame or fragment to send, or returns null if the queue is empty.
    * The caller must release the buffer.
+   *
+   * @param isLinkFast whether frames of up to {@link #MAX_WHOLE_BYTES} may be sent unsplit
    */
-  synchronized @Nullable ByteBuf poll() {
+  synchronized @Nullable ByteBuf poll(boolean isLinkFast) {
     if (!urgent.frames.isEmpty()) {
       urgent.bytes -= urgent.frames.getFirst().readableBytes();
       return urgent.frames.removeFirst();
@@ -125,7 +134,7 @@ final class SendQueue {
         && (large.isEmpty() || smallBytesSinceFragment < FrameAssembler.MAX_BYTES)) {
       return takeSmallFrame();
     }
-    return large.isEmpty() ? null : takeFragment();
+    return large.isEmpty() ? null : takeFragment(isLinkFast);
   }
 
   private ByteBuf takeSmallFrame() {
@@ -138,11 +147,17 @@ final class SendQueue {
     return frame;
   }
 
-  private ByteBuf takeFragment() {
+  private ByteBuf takeFragment(boolean isLinkFast) {
     var backlog = large.getFirst();
     var frame = backlog.frames.getFirst();
-    var size = Math.min(frame.readableBytes(), FrameAssembler.MAX_BYTES);
-    var fragment = FrameFormat.write(FrameAssembler.TYPE, frame.readSlice(size));
+    var size = frame.readableBytes();
+    ByteBuf fragment;
+    if (isLinkFast && frame.readerIndex() == 0 && size <= MAX_WHOLE_BYTES) {
+      fragment = frame.readRetainedSlice(size);
+    } else {
+      size = Math.min(size, FrameAssembler.MAX_BYTES);
+      fragment = FrameFormat.write(FrameAssembler.TYPE, frame.readSlice(size));
+    }
     backlog.bytes -= size;
     backlogBytes -= size;
     smallBytesSinceFragment = 0;

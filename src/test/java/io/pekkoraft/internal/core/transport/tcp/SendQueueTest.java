@@ -25,6 +25,8 @@ class SendQueueTest {
   /** The types of the frames that have arrived completely. */
   private final List<Integer> arrived = new ArrayList<>();
 
+  private boolean isLinkFast;
+
   @AfterEach
   void close() {
     queue.close();
@@ -48,7 +50,7 @@ class SendQueueTest {
 
   private void transmit(int maxFrames) throws ProtocolException {
     for (var i = 0; i < maxFrames; i++) {
-      var frame = queue.poll();
+      var frame = queue.poll(isLinkFast);
       if (frame != null) {
         receive(frame.skipBytes(FrameFormat.LENGTH_BYTES));
       }
@@ -81,6 +83,33 @@ class SendQueueTest {
     transmit(3);
 
     assertThat(arrived).containsExactly(3, 4, 2);
+  }
+
+  @Test
+  @DisplayName("a fast link carries a batch in one frame, but still splits a larger frame")
+  void fastLink() throws Exception {
+    isLinkFast = true;
+    add(A, 1, 128 << 10);
+    add(A, 2, SendQueue.MAX_WHOLE_BYTES);
+
+    transmit(1);
+    assertThat(arrived).containsExactly(1);
+    transmit(1);
+    assertThat(arrived).containsExactly(1);
+    transmit(5);
+    assertThat(arrived).containsExactly(1, 2);
+  }
+
+  @Test
+  @DisplayName("a frame that has begun in fragments is completed in fragments on a fast link")
+  void linkBecomesFast() throws Exception {
+    add(A, 1, 100 << 10);
+    transmit(1);
+
+    isLinkFast = true;
+    transmit(3);
+
+    assertThat(arrived).containsExactly(1);
   }
 
   @Test
