@@ -4,6 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.core.raft.protocol.OwnPeerRead;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -320,7 +321,7 @@ public final class Chaos {
 
   private ReadConsistency randomConsistency() {
     return switch (random.nextInt(5)) {
-      case 0 -> ReadConsistency.linearizable();
+      case 0 -> OwnPeerRead.CONSISTENCY; // Linearizable, and a follower may answer it.
       case 1 -> ReadConsistency.lease();
       case 2 -> ReadConsistency.stale(logUniform(1, 2000));
       case 3 -> ReadConsistency.atLeast(cluster.latestAcknowledged());
