@@ -2,6 +2,7 @@ package io.pekkoraft.mutants;
 
 import io.pekkoraft.lock.LockChaos;
 import io.pekkoraft.lock.LockScenarios;
+import io.pekkoraft.testkit.ApplyPaceScenarios;
 import io.pekkoraft.testkit.DiskStateScenarios;
 import io.pekkoraft.testkit.DivergenceScenarios;
 import io.pekkoraft.testkit.GrowthScenarios;
@@ -248,6 +249,8 @@ enum Scenario implements SeededScenario {
   LOST_SNAPSHOT_OF_NEW_PEER(10, RepairScenarios::lostSnapshotOfNewPeer),
   BLOCKED_HANDLER(1, SlowHandlerScenarios::blockedForAMinute),
   BLOCKED_FOLLOWER(1, SlowHandlerScenarios::blockedFollowerBoundsItsLog),
+  COLLECTING_WITHOUT_LEADER(3, ApplyPaceScenarios::leaderFallsSilent),
+  READ_WHILE_COLLECTING(3, ApplyPaceScenarios::readArrives),
   SNAPSHOT_DURING_BATCH(3, SlowHandlerScenarios::snapshotDuringBatch),
   CRASH_WITH_BACKLOG(20, SlowHandlerScenarios::crashWithBackloggedFollower),
   TRANSFER_WITH_BACKLOG(3, SlowHandlerScenarios::transferWithBackloggedFollower),

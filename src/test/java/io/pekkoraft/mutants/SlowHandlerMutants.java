@@ -25,6 +25,21 @@ final class SlowHandlerMutants {
             Scenario.BLOCKED_HANDLER,
             edit("ReadReplies", "if (applier.isStateImmutable() ||", "if (false ||")),
         mutant(
+            "a follower applies collected entries only when the next message arrives",
+            "own: a follower collects entries only briefly",
+            Scenario.COLLECTING_WITHOUT_LEADER,
+            edit("ApplyPace", "context.timers().startSingleTimer(APPLY, APPLY, delay);", "")),
+        mutant(
+            "a read waits while a follower collects entries",
+            "own: a single request never waits for a batch to fill",
+            Scenario.READ_WHILE_COLLECTING,
+            edit("Follower", "if (reads.isPending() && pace.endDelay()) {", "if (false) {")),
+        mutant(
+            "a read waits for a follower to collect the entries that arrive after it",
+            "own: a single request never waits for a batch to fill",
+            Scenario.READ_WHILE_COLLECTING,
+            edit("Follower", "reads.isPending() || !pace.tryDelay()", "!pace.tryDelay()")),
+        mutant(
             "a snapshot is installed while a batch is in flight",
             "own: the state has one owner at a time",
             Scenario.SNAPSHOT_DURING_BATCH,

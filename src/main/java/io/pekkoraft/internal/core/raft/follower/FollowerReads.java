@@ -99,6 +99,11 @@ public final class FollowerReads {
     return forLeader;
   }
 
+  /** Returns true if a read is waiting for its read index, or for the entries up to it. */
+  public boolean isPending() {
+    return reads.size() > 0;
+  }
+
   private void queue(List<ReadRequest<?>> requests) {
     var admitted = requests.isEmpty() ? requests : replies.admitToWait(requests, reads.size());
     if (!admitted.isEmpty()) {

@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.raft.follower.ApplyPace;
 import io.pekkoraft.internal.core.raft.follower.FollowerReads;
 import io.pekkoraft.internal.core.raft.follower.SnapshotInstaller;
 import io.pekkoraft.internal.core.raft.peer.Peer;
@@ -36,6 +37,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 final class Follower extends Role {
   private final FollowerReads reads;
   private final SnapshotInstaller installer;
+  private final ApplyPace pace;
   private Optional<PeerId> leader;
 
   /**
@@ -49,6 +51,7 @@ final class Follower extends Role {
     this.leader = leader;
     this.reads = new FollowerReads(context, state, outbox, peer.applier(), peer.readReplies());
     this.installer = new SnapshotInstaller(context, state, outbox, peer.snapshots());
+    this.pace = new ApplyPace(context, peer.applier());
   }
 
   @Override
@@ -286,6 +289,16 @@ final class Follower extends Role {
   void onReadsThatNeedLeader(List<ReadRequest<?>> requests) {
     var canServe = leader.isPresent() && peer.applyRetry().failedEntry().isEmpty();
     super.onReadsThatNeedLeader(canServe ? reads.add(requests) : requests);
+    if (reads.isPending() && pace.endDelay()) {
+      super.applyCommitted();
+    }
+  }
+
+  @Override
+  void applyCommitted() {
+    if (reads.isPending() || !pace.tryDelay()) {
+      super.applyCommitted();
+    }
   }
 
   @Override

@@ -388,8 +388,13 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /** Raises the commit index to {@code index}, and applies the newly committed entries. */
   protected final void commitThrough(LogIndex index) {
     if (peer.applyLoop().commitThrough(index)) {
-      peer.applyLoop().applyCommitted(become);
+      applyCommitted();
     }
+  }
+
+  /** Applies the newly committed entries. A follower may collect them briefly. */
+  void applyCommitted() {
+    peer.applyLoop().applyCommitted(become);
   }
 
   private void continueApplying() {
