@@ -160,7 +160,8 @@ final class SendQueue {
     }
     backlog.bytes -= size;
     backlogBytes -= size;
-    smallBytesSinceFragment = 0;
+    // After an unsplit frame, the small frames get as large a turn.
+    smallBytesSinceFragment = Math.min(0, FrameAssembler.MAX_BYTES - size);
     if (!frame.isReadable()) {
       backlog.frames.removeFirst().release();
       queueUp(large.removeFirst());

@@ -101,6 +101,22 @@ class SendQueueTest {
   }
 
   @Test
+  @DisplayName("small frames get half of a fast link, although large frames are not split")
+  void fastLinkIsShared() throws Exception {
+    isLinkFast = true;
+    add(A, 1, 128 << 10);
+    add(A, 2, 128 << 10);
+    transmit(1);
+    for (var i = 0; i < 9; i++) {
+      add(B, 3, 16 << 10);
+    }
+
+    transmit(10);
+
+    assertThat(arrived).containsExactly(1, 3, 3, 3, 3, 3, 3, 3, 3, 2, 3);
+  }
+
+  @Test
   @DisplayName("a frame that has begun in fragments is completed in fragments on a fast link")
   void linkBecomesFast() throws Exception {
     add(A, 1, 100 << 10);
