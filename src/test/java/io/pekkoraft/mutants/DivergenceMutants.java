@@ -19,6 +19,11 @@ final class DivergenceMutants {
             Scenario.OUTVOTED_LEADER,
             edit("LeaderDigests", ".ifPresent(this::append);", ";")),
         mutant(
+            "a peer that is far behind the commit index reports no fingerprint",
+            RULE,
+            Scenario.DIVERGENCE_UNDER_LOAD,
+            edit("ConsistencyCheck", "|| !hasLaterNoOp(index)", "")),
+        mutant(
             "a quarantined peer leads",
             RULE,
             Scenario.NO_MAJORITY,

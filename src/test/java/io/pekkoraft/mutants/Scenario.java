@@ -236,6 +236,7 @@ enum Scenario implements SeededScenario {
   UNREACHABLE_VOTER(10, MembershipScenarios::unreachableVoter),
   LEARNER_WITHOUT_DISK(10, MembershipScenarios::learnerWithoutDisk),
   OUTVOTED_LEADER(3, DivergenceScenarios::outvotedLeader),
+  DIVERGENCE_UNDER_LOAD(1, DivergenceScenarios::underLoad),
   RIGHT_MINORITY(3, DivergenceScenarios::rightMinority),
   NO_MAJORITY(3, DivergenceScenarios::noMajority),
   UNSAVED_QUARANTINE(3, DivergenceScenarios::quarantineWithoutSnapshot),

@@ -131,6 +131,31 @@ public final class DivergenceScenarios {
         });
   }
 
+  /** The states are compared while all handlers are many entries behind the commit index. */
+  public static void underLoad(long seed) {
+    var interval = Duration.ofMillis(20);
+    ScopedValue.where(NodeConfig.HANDLERS_IN_PLACE, false)
+        .run(() ->
+            Till.run(
+                seed,
+                3,
+                FREQUENT_CHECKS + "max-apply-batch = 2",
+                (cluster, till) -> {
+                  var leader = cluster.awaitLeader();
+                  var wrong = cluster.others(leader).getFirst();
+                  till.setFee(wrong, CHANGED_FEE);
+                  cluster.peers().forEach(peer -> cluster.slowHandler(peer, interval));
+                  for (var sent = 0; sent < 100; sent++) {
+                    cluster.propose(leader, new Till.Charge(nextId(cluster)));
+                    cluster.runFor(sent < 10 ? Duration.ZERO : interval);
+                  }
+                  assertThat(quarantined(cluster)).containsExactly(wrong);
+                  cluster.peers().forEach(peer -> cluster.slowHandler(peer, Duration.ZERO));
+                  cluster.runFor(SETTLE);
+                  repair(cluster, leader);
+                }));
+  }
+
   /** The leader's handler was changed. The majority takes over, and its state repairs the group. */
   public static void outvotedLeader(long seed) {
     Till.run(

@@ -25,6 +25,12 @@ class DivergenceTest {
   }
 
   @Test
+  @DisplayName("a difference is found although the handlers never catch up with the commit index")
+  void underLoad() {
+    overSeeds(3, DivergenceScenarios::underLoad);
+  }
+
+  @Test
   @DisplayName("the explanation names the peer that gave results, not the one that compared states")
   void formerLeaderHasAnswered() {
     overSeeds(2, DivergenceScenarios::formerLeaderHasAnswered);

@@ -76,8 +76,8 @@ public final class ConsistencyCheck implements PeerFeature {
 
   /**
    * Records whether the applied entry may have changed the state. After a no-op, starts to compute
-   * a fingerprint, unless one is already being computed or the no-op is far behind the commit
-   * index.
+   * a fingerprint, unless one is already being computed, or the no-op is far behind the commit
+   * index and a later one is committed.
    */
   @Override
   public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
@@ -90,7 +90,7 @@ public final class ConsistencyCheck implements PeerFeature {
     checkedAtNanos = context.nanoTime();
     if (!digesting
         && entry.term().equals(state.term())
-        && isNearCommitIndex(index)
+        && (isNearCommitIndex(index) || !hasLaterNoOp(index))
         && fingerprints.areAvailable()
         && trust.mayAnswer()) {
       digesting = true;
@@ -110,6 +110,17 @@ public final class ConsistencyCheck implements PeerFeature {
   private boolean isNearCommitIndex(LogIndex index) {
     return state.log().committed().value() - index.value()
         <= context.settings().limits().maxApplyBatch();
+  }
+
+  /** Under a high load, even the latest no-op can be far behind the commit index. */
+  private boolean hasLaterNoOp(LogIndex index) {
+    var log = state.log();
+    for (var later = index.next(); log.committed().isAtLeast(later); later = later.next()) {
+      if (log.entry(later).isNoOp()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
