@@ -10,15 +10,10 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.pekko.TraceContext;
-import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.LocalAsk.Deadline;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.SchedulerTimers;
-import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
-import io.pekkoraft.internal.core.group.client.ClientSetup;
-import io.pekkoraft.internal.core.group.client.PeerTransport;
 import io.pekkoraft.internal.core.group.client.PendingRequest;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Target;
@@ -27,17 +22,13 @@ import io.pekkoraft.internal.core.raft.protocol.OwnPeerRead;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
@@ -47,44 +38,23 @@ import scala.concurrent.ExecutionContextExecutor;
 /**
  * Routes the requests of a {@code RaftGroup} to the group's leader. If the leader is known, a
  * request is sent to it directly, on the caller's thread and without locking. If the leader is
- * unknown, or the direct attempt fails, a {@link RequestRetrier} takes over the request. The
- * retrier searches for the leader, and retries the request as far as the request's retry policy
- * allows. A read is first offered to a peer in this actor system, if that peer may answer it.
+ * unknown, or the direct attempt fails, a {@link SharedRetrier} takes over the request. The retrier
+ * searches for the leader, and retries the request as far as the request's retry policy allows. A
+ * read is first offered to a peer in this actor system, if that peer may answer it.
  *
- * <p>This class is thread-safe. The {@code RequestRetrier} is not, so the router's lock protects
- * it. Messages are sent and futures are completed after the lock is released, because serialization
- * takes time and callbacks may block.
+ * <p>This class is thread-safe.
  */
 public final class LeaderRouter {
   private final GroupPeers peers;
   private final PeerRegistry registry;
   private final PeerSettings.Client settings;
-  private final RequestRetrier retrier;
+  private final SharedRetrier retrier;
   private final RequestLimit commands;
   private final RequestLimit reads;
   private final ExecutionContextExecutor clientDispatcher;
   private final OwnPeers forLinearizableReads = new OwnPeers(this::localPeers);
   private final OwnPeers forOtherReads = new OwnPeers(this::localPeers);
-  private final AttemptWatch anyPeerAttempts = new AttemptWatch(this::afterBackoff);
-
-  /** The messages to send when the lock is released. */
-  private List<Runnable> toSend = new ArrayList<>();
-
-  /** The futures to complete when the lock is released. */
-  private List<Runnable> toComplete = new ArrayList<>();
-
-  /**
-   * The task that runs when the actor system has terminated. The task only has to call {@link
-   * #update}, which detects the termination and fails the pending requests.
-   */
-  private final Runnable terminationTask = () -> update(() -> {});
-
-  private boolean isTickScheduled;
-
-  private volatile Optional<PeerId> leader = Optional.empty();
-
-  /** True if {@link #leader} was on another node when it became known. This is only a hint. */
-  private volatile boolean isLeaderRemote;
+  private final AttemptWatch anyPeerAttempts;
 
   /**
    * The time at which the start timeout expires, measured by {@link PeerRegistry#nanoTime}. The
@@ -92,9 +62,6 @@ public final class LeaderRouter {
    * leader is known, the time left until this deadline is added to each request's timeout.
    */
   private final long startDeadlineNanos;
-
-  /** True if this router has known a leader at any time since it was created. */
-  private volatile boolean hasKnownLeader;
 
   public LeaderRouter(GroupPeers peers, PeerSettings settings) {
     this(peers, settings, Duration.ZERO);
@@ -115,92 +82,12 @@ public final class LeaderRouter {
     var maxPending = settings.limits().clientMaxPending();
     this.commands = new RequestLimit(maxPending, "commands for group " + peers.group());
     this.reads = new RequestLimit(maxPending, "reads for group " + peers.group());
-    this.retrier =
-        new RequestRetrier(
-            new ClientSetup(
-                peers.group(),
-                peers::all,
-                settings,
-                new DeferredTransport(),
-                registry::nanoTime,
-                new SplittableRandom(ThreadLocalRandom.current().nextLong())),
-            this::onPeerReply,
-            this::scheduleTick);
-  }
-
-  /**
-   * Runs {@code change} while holding the lock. After releasing the lock, sends the messages and
-   * completes the futures that the change has queued.
-   */
-  private void update(Runnable change) {
-    List<Runnable> messages;
-    List<Runnable> results;
-    synchronized (this) {
-      change.run();
-      updateTerminationTask();
-      if (!leader.equals(retrier.leader())) {
-        leader = retrier.leader();
-        isLeaderRemote = leader.isPresent() && !peers.isLocal(leader.get());
-      }
-      if (leader.isPresent()) {
-        hasKnownLeader = true;
-      }
-      messages = toSend;
-      toSend = new ArrayList<>();
-      results = toComplete;
-      toComplete = new ArrayList<>();
-    }
-    messages.forEach(Runnable::run);
-    for (var i = 1; i < results.size(); i++) {
-      // Complete only the first future on this thread and hand the others to the dispatcher,
-      // because a callback of one future may block until another of these futures completes.
-      clientDispatcher.execute(results.get(i));
-    }
-    results.stream().findFirst().ifPresent(Runnable::run);
-  }
-
-  /**
-   * Keeps {@link #terminationTask} registered while requests are pending, because timers no longer
-   * fire after termination. Fails the pending requests if the actor system has already terminated.
-   */
-  private void updateTerminationTask() {
-    if (retrier.size() == 0) {
-      registry.terminationTasks().remove(terminationTask);
-      return;
-    }
-    // Add the task before the check below, so that a concurrent termination is not missed.
-    registry.terminationTasks().add(terminationTask);
-    if (registry.hasTerminated()) {
-      retrier.stop();
-    }
-  }
-
-  private void onPeerReply(PeerReply reply) {
-    update(() -> retrier.answered(reply));
-  }
-
-  private void scheduleTick() {
-    if (isTickScheduled) {
-      return;
-    }
-    isTickScheduled = true;
-    afterBackoff(this::tick);
-  }
-
-  private void afterBackoff(Runnable task) {
-    SchedulerTimers.once(
-        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, task, clientDispatcher);
+    this.retrier = new SharedRetrier(peers, settings);
+    this.anyPeerAttempts = new AttemptWatch(retrier::afterBackoff);
   }
 
   private List<PeerId> localPeers() {
     return peers.all().stream().filter(peers::isLocal).toList();
-  }
-
-  private void tick() {
-    update(() -> {
-      isTickScheduled = false;
-      retrier.tick();
-    });
   }
 
   /**
@@ -216,7 +103,7 @@ public final class LeaderRouter {
     if (!commands.tryAcquire()) {
       return CompletableFuture.failedFuture(commands.refusal());
     }
-    var serialized = codec.serialize(command, !isLeaderRemote);
+    var serialized = codec.serialize(command, !retrier.isLeaderRemote());
     return start(
         new Call<R>(
             Target.LEADER,
@@ -245,7 +132,7 @@ public final class LeaderRouter {
       return CompletableFuture.failedFuture(reads.refusal());
     }
     var isLinearizable = consistency instanceof ReadConsistency.Linearizable;
-    if (isLinearizable && isLeaderRemote) {
+    if (isLinearizable && retrier.isLeaderRemote()) {
       var own = forLinearizableReads.next(registry.nanoTime());
       if (own != null) {
         return start(new OwnPeerCall<>(message, own, isDirect));
@@ -280,7 +167,7 @@ public final class LeaderRouter {
     if (call.firstAsked == null
         || peers.whyClosed().get().isPresent()
         || !call.trySend(call.firstAsked)) {
-      update(() -> retrier.add(call.pending()));
+      retrier.update(it -> it.add(call.pending()));
     }
     return call.future;
   }
@@ -289,7 +176,7 @@ public final class LeaderRouter {
    * Returns the peer that this router believes to be the leader, or empty if the leader is unknown.
    */
   public Optional<PeerId> leader() {
-    return leader;
+    return retrier.leader();
   }
 
   /**
@@ -298,31 +185,11 @@ public final class LeaderRouter {
    * unchanged.
    */
   public Duration withStartTime(Duration timeout) {
-    return hasKnownLeader ? timeout : timeout.plus(startTimeLeft());
+    return retrier.hasKnownLeader() ? timeout : timeout.plus(startTimeLeft());
   }
 
   private Duration startTimeLeft() {
     return Duration.ofNanos(Math.max(0, startDeadlineNanos - registry.nanoTime()));
-  }
-
-  /**
-   * Sends a request to a peer, and passes the reply, a timeout or an exception from sending to
-   * {@code onReply}.
-   *
-   * @return false if the peer cannot be reached, in which case {@code onReply} is not called
-   */
-  private <R> boolean trySend(
-      PeerId to,
-      Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Deadline deadline,
-      Executor executor,
-      BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> onReply) {
-    try {
-      return registry.ask(peers.group(), to, request, deadline, executor, onReply);
-    } catch (RuntimeException e) { // Sending can throw while the actor system is terminating.
-      onReply.accept(StatusReply.error(e), null);
-      return true;
-    }
   }
 
   /**
@@ -342,7 +209,7 @@ public final class LeaderRouter {
     private final BiConsumer<@Nullable R, @Nullable Throwable> completion;
 
     /** The peer for the first attempt, by default the leader that was known at the start. */
-    @Nullable PeerId firstAsked = leader.orElse(null);
+    @Nullable PeerId firstAsked = retrier.leader().orElse(null);
 
     /**
      * Creates a call that starts now.
@@ -379,13 +246,12 @@ public final class LeaderRouter {
     }
 
     /**
-     * Makes the first attempt to send the request, without acquiring the router's lock. Returns
+     * Makes the first attempt to send the request, without acquiring the retrier's lock. Returns
      * false if the peer cannot be reached or the actor system has terminated.
      */
     boolean trySend(PeerId to) {
       Executor executor = isDirect ? Runnable::run : clientDispatcher;
-      return !registry.hasTerminated()
-          && LeaderRouter.this.trySend(to, request, deadline, executor, this);
+      return !registry.hasTerminated() && retrier.trySend(to, request, deadline, executor, this);
     }
 
     /** Receives the outcome of the first attempt. */
@@ -397,15 +263,15 @@ public final class LeaderRouter {
         complete(status.getValue(), null);
       } else {
         // Hand the failed request to the retrier on another thread. If the leader is in this actor
-        // system, this code may run on the leader's thread, which must not wait for the router's
+        // system, this code may run on the leader's thread, which must not wait for the retrier's
         // lock.
-        clientDispatcher.execute(() -> update(() -> onFirstFailure(from, status)));
+        clientDispatcher.execute(() -> retrier.update(it -> onFirstFailure(it, from, status)));
       }
     }
 
-    /** Runs under the router's lock. */
-    void onFirstFailure(PeerId from, StatusReply<R> status) {
-      retrier.addFailed(pending(), from, status);
+    /** Runs under the retrier's lock. */
+    void onFirstFailure(RequestRetrier locked, PeerId from, StatusReply<R> status) {
+      locked.addFailed(pending(), from, status);
     }
 
     long deadlineNanos() {
@@ -414,12 +280,12 @@ public final class LeaderRouter {
 
     @Override
     public void succeeded(R result) {
-      toComplete.add(() -> complete(result, null));
+      retrier.completeAfterUpdate(() -> complete(result, null));
     }
 
     @Override
     public void failed(Throwable failure) {
-      toComplete.add(() -> complete(null, failure));
+      retrier.completeAfterUpdate(() -> complete(null, failure));
     }
 
     @Override
@@ -486,9 +352,9 @@ public final class LeaderRouter {
     }
 
     @Override
-    void onFirstFailure(PeerId from, StatusReply<R> status) {
+    void onFirstFailure(RequestRetrier locked, PeerId from, StatusReply<R> status) {
       forLinearizableReads.avoid(registry.nanoTime());
-      retrier.add(pending());
+      locked.add(pending());
     }
   }
 
@@ -500,7 +366,7 @@ public final class LeaderRouter {
     private final long resendAtNanos = registry.nanoTime() + settings.resendAfter().toNanos();
     private final AtomicBoolean isComplete = new AtomicBoolean();
 
-    /** Guarded by the router's lock. */
+    /** Guarded by the retrier's lock. */
     private boolean isRetried;
 
     private AnyPeerCall(
@@ -532,11 +398,11 @@ public final class LeaderRouter {
     }
 
     @Override
-    void onFirstFailure(PeerId from, StatusReply<R> status) {
+    void onFirstFailure(RequestRetrier locked, PeerId from, StatusReply<R> status) {
       var error = status.getError();
       if (!isRetried) {
         isRetried = true;
-        super.onFirstFailure(from, status);
+        super.onFirstFailure(locked, from, status);
       } else if (!(error instanceof NotLeader
           || error instanceof Overloaded
           || error instanceof OutcomeUnknown)) {
@@ -554,50 +420,6 @@ public final class LeaderRouter {
       if (isComplete.compareAndSet(false, true)) {
         super.complete(result, failure);
       }
-    }
-  }
-
-  /**
-   * The transport that the {@link RequestRetrier} uses. The retrier runs under the router's lock,
-   * so this transport only queues each request, and {@link #update} sends it after releasing the
-   * lock.
-   */
-  private final class DeferredTransport implements PeerTransport {
-    @Override
-    public Optional<String> whyUnreachable(PeerId peer) {
-      return peers.whyUnreachable(peer);
-    }
-
-    @Override
-    public Optional<String> closedReason() {
-      return peers.closedReason();
-    }
-
-    @Override
-    public boolean isLocal(PeerId peer) {
-      return peers.isLocal(peer);
-    }
-
-    @Override
-    public <A> boolean ask(
-        PeerId to,
-        Function<ActorRef<StatusReply<A>>, Request<A>> request,
-        Duration timeout,
-        Consumer<StatusReply<A>> onReply) {
-      if (!peers.isReachable(to)) {
-        return false;
-      }
-      toSend.add(() -> {
-        if (!trySend(
-            to,
-            request,
-            registry.deadlineAfter(timeout),
-            clientDispatcher,
-            (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
-          onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
-        }
-      });
-      return true;
     }
   }
 }
