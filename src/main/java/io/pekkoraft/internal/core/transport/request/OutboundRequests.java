@@ -383,7 +383,10 @@ public final class OutboundRequests {
           && inFlight.remove(number, request)) {
         request.fail(
             new OutcomeUnknown(
-                node + " has not answered the request, which may still take effect."));
+                node
+                    + " has not answered the request, which may still take effect. The node has"
+                    + " stopped, or was silent for longer than"
+                    + " pekko-raft.node.unreachable-after."));
       }
     });
   }
