@@ -32,6 +32,16 @@ final class OutsideClientMutants {
             Scenario.SERVED_WHILE_BUSY,
             edit("ServedRequests", "busy(number, changesState)", "busy(number, false)")),
         mutant(
+            "outside: a node without memory refuses a page of notifications instead of halving it",
+            RESUMES,
+            Scenario.WATCHERS_WITHOUT_MEMORY,
+            edit("ServedRequests", "next = firstHalfOf(next);", "next = null;")),
+        mutant(
+            "outside: a halved page skips the rest of its notifications",
+            RESUMES,
+            Scenario.WATCHERS_WITHOUT_MEMORY,
+            edit("KeyPage", "half.notifications().getLast().index()", "through")),
+        mutant(
             "outside: a client ignores the addresses that nodes report",
             RESUMES,
             Scenario.ALL_ADDRESSES_CHANGE,

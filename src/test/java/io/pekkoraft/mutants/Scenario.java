@@ -181,6 +181,7 @@ enum Scenario implements SeededScenario {
   SUBSCRIBERS(100, NotificationChaos::run),
   BROKEN_CONNECTIONS(5, OutsideClientScenarios::brokenConnections),
   ALL_ADDRESSES_CHANGE(5, OutsideClientScenarios::allAddressesChange),
+  WATCHERS_WITHOUT_MEMORY(1, OutsideClientScenarios::watchersCatchUpWithoutMemory),
   SEED_NEVER_RETURNS(2, OutsideClientScenarios::seedNeverReturns),
   CLIENT_CONNECTIONS(1, new UnitTests("core.transport.outside.GroupConnectionsTest")),
   ADDRESS_BOOK(1, new UnitTests("core.transport.node.AddressBookTest")),

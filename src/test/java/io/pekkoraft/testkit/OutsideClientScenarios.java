@@ -123,6 +123,27 @@ public final class OutsideClientScenarios {
         });
   }
 
+  /** The values that the watchers lack are far more than a node without memory can send at once. */
+  public static void watchersCatchUpWithoutMemory(long seed) {
+    Simulation.of(KeyedMachine::new)
+        .seed(seed)
+        .run(cluster -> {
+          new SimulatedPorts(cluster, SEED, 0);
+          var leader = cluster.awaitLeader();
+          for (var number = 0; number < 200; number++) {
+            cluster.propose(leader, new Write(number, List.of("/" + number % 2)));
+          }
+          cluster.runFor(Duration.ofSeconds(1));
+
+          var all = cluster.subscribe(Changed.class, Keys.all(), LogIndex.ZERO);
+          var some = cluster.subscribe(Changed.class, Keys.prefix("/1"), LogIndex.ZERO);
+          cluster.runFor(Duration.ofSeconds(5));
+
+          assertThat(all.values()).hasSize(200);
+          assertThat(some.values()).hasSize(100);
+        });
+  }
+
   /** All nodes restart, except the only seed. */
   public static void seedNeverReturns(long seed) {
     registers(seed)

@@ -31,6 +31,12 @@ class OutsideClientSimulationTest {
   }
 
   @Test
+  @DisplayName("a watcher catches up although other clients have used up the node's memory")
+  void watchersCatchUpWithoutMemory() {
+    seeds(2).forEach(OutsideClientScenarios::watchersCatchUpWithoutMemory);
+  }
+
+  @Test
   @DisplayName("a client remembers the members through an outage of all nodes")
   void seedNeverReturns() {
     seeds(4).forEach(OutsideClientScenarios::seedNeverReturns);

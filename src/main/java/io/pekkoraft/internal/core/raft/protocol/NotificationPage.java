@@ -15,4 +15,10 @@ import java.util.Optional;
  *     before its followers do, and so has the notification first
  */
 public record NotificationPage(
-    List<SerializedNotification> notifications, Optional<PeerId> leader) {}
+    List<SerializedNotification> notifications, Optional<PeerId> leader) {
+  /** Returns a page with the first half of the notifications, or empty if there are under two. */
+  public Optional<NotificationPage> firstHalf() {
+    var half = notifications.subList(0, notifications.size() / 2);
+    return half.isEmpty() ? Optional.empty() : Optional.of(new NotificationPage(half, leader));
+  }
+}

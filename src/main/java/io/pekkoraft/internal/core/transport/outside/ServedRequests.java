@@ -8,6 +8,8 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.protocol.KeyPage;
+import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.core.transport.NodeTransport;
 import io.pekkoraft.internal.core.transport.outside.ClientFrames.Header;
@@ -155,9 +157,35 @@ final class ServedRequests {
     @Override
     public void accept(@Nullable Object reply, @Nullable Throwable failure) {
       requests.release(bytes);
-      if (!replies.hasRoomFor(1) || !writer.offer(frameOf(reply, failure), replies)) {
+      if (!replies.hasRoomFor(1) || !offer(reply, failure)) {
         sendNotice.accept(ClientFrames.busy(number, changesState));
       }
+    }
+
+    /**
+     * Halves a page of notifications until it fits. A subscriber that is behind would otherwise ask
+     * for an ever larger page, and receive nothing while other clients use up the memory.
+     */
+    private boolean offer(@Nullable Object reply, @Nullable Throwable failure) {
+      var next = reply;
+      while (!writer.offer(frameOf(next, failure), replies)) {
+        next = firstHalfOf(next);
+        if (next == null) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    private static @Nullable Object firstHalfOf(@Nullable Object reply) {
+      Object value = reply instanceof StatusReply<?> it && it.isSuccess() ? it.getValue() : null;
+      Optional<?> half =
+          switch (value) {
+            case NotificationPage page -> page.firstHalf();
+            case KeyPage page -> page.firstHalf();
+            case null, default -> Optional.empty();
+          };
+      return half.map(StatusReply::success).orElse(null);
     }
 
     private ByteBuffer frameOf(@Nullable Object reply, @Nullable Throwable failure) {
