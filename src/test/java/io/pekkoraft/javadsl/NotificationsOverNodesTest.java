@@ -98,10 +98,14 @@ class NotificationsOverNodesTest {
     var addresses = new TreeMap<>(nodes.addresses());
     addresses.remove(PeerId.of("client"));
     var jobs = new ConcurrentSkipListMap<Term, PeerId>();
+    var running = new TreeMap<PeerId, RaftGroup>();
     for (var id : addresses.keySet()) {
       var system = nodes.system(id.value());
-      RaftGroup.spawn(
-              system, "news", id, addresses, PublishingMachine::new, RaftSettings.create(system))
+      var settings = RaftSettings.create(system);
+      running.put(
+          id, RaftGroup.spawn(system, "news", id, addresses, PublishingMachine::new, settings));
+      running
+          .get(id)
           .spawnWhileLeader(
               "job",
               term -> {
@@ -133,6 +137,7 @@ class NotificationsOverNodesTest {
     awaitUntil(() -> received.size() == 1 && jobs.size() == 1);
     var first = jobs.firstEntry();
     nodes.stop(first.getValue().value());
+    running.remove(first.getValue());
     await(client.propose(Post.of("c")));
     await(stream);
 
@@ -142,7 +147,10 @@ class NotificationsOverNodesTest {
     awaitUntil(() -> jobs.size() == 1 && jobs.firstKey().isNewerThan(first.getKey()));
 
     await(client.propose(Post.of("x".repeat(3000))));
-    await(client.propose(Post.of())); // Makes the follower apply the large value, too.
+    // A follower keeps the earlier values until it has applied the large one, too.
+    for (var peer : running.values()) {
+      await(peer.localState(PublishingMachine.Count.class, ReadConsistency.linearizable()));
+    }
     var tooLate = group.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system);
     assertThatThrownBy(() -> await(tooLate))
         .cause()
