@@ -136,13 +136,11 @@ class OutsideClientTest {
     assertThat(await(watched).values()).containsExactly(new Changed("/a/1", "v0"));
     assertThat(await(all)).containsExactly(new Changed("/c", "v0"));
     for (var consistency :
-        List.of(
-            ReadConsistency.session(),
-            ReadConsistency.follower(),
-            ReadConsistency.lease(),
-            ReadConsistency.stale(Duration.ofDays(1)))) {
+        List.of(ReadConsistency.session(), ReadConsistency.follower(), ReadConsistency.lease())) {
       assertThat(await(client.read(new Count(), consistency))).isEqualTo(3);
     }
+    var stale = ReadConsistency.stale(Duration.ofDays(1));
+    awaitValue(() -> await(client.read(new Count(), stale)), count -> count == 3);
 
     var locks = Locks.start(outside, RaftClient.connect(outside, "locks", seed(addresses.get(N1))));
     var first = await(locks.acquire("job"));
