@@ -142,7 +142,8 @@ class LaterMembersTest {
     var message =
         awaitValue(
             () -> await(request.get().handle((sum, failure) -> String.valueOf(failure))),
-            text -> text.contains("names n6 as the leader"));
+            // The first request can time out while the client is still connecting to n6.
+            text -> text.contains("names n6 as the leader") && !text.contains("no connection"));
     assertThat(message)
         .contains(strict.address("n6").toString(), "accept-newcomers")
         .doesNotContain("quorum");
